@@ -46,11 +46,15 @@ final class EncryptionController implements AutoCloseable {
     private final KeyringUnwrapper unwrapper;
     private final PeerEncryptionPoll peers;
     private final ReencryptionScan scan;
+    private final EpochAudit audit;
     private final Thread thread;
     private volatile boolean closed;
     private String lastTrouble = "";
     private List<String> lastDissenters = List.of();
     private long nextKekRotationNanos;
+
+    /** The state version whose audit needs the operator; auditing it again would only repeat the scan. */
+    private long blockedVersion = -1;
 
     EncryptionController(
             EncryptionService core,
@@ -67,6 +71,7 @@ final class EncryptionController implements AutoCloseable {
         this.unwrapper = unwrapper;
         this.peers = peers;
         this.scan = new ReencryptionScan(core, cipher);
+        this.audit = new EpochAudit(core, cipher);
         this.nextKekRotationNanos =
                 System.nanoTime() + settings.rotateKekEvery().toNanos();
         this.thread = new Thread(this::run, "encryption-controller");
@@ -88,7 +93,7 @@ final class EncryptionController implements AutoCloseable {
         }
     }
 
-    private long attempt() throws InterruptedException {
+    long attempt() throws InterruptedException {
         try {
             long pauseMillis = step();
             lastTrouble = "";
@@ -166,11 +171,18 @@ final class EncryptionController implements AutoCloseable {
     private long reencrypt()
             throws KeyringChangeException, OutdatedException, UnusableValueException, IOException,
                     InterruptedException {
-        UnwrappedKeyring keyring = unwrapper.keyring();
-        if (keyring == null) {
-            throw new KeyringChangeException(unwrapper.reason());
+        UnwrappedKeyring keyring = unwrapped();
+        EncryptionRules now = rules.current();
+        refuseIfBlocked(now.state());
+        RewriteRows step = scan.next(now, keyring);
+        // The last step of turning encryption off destroys the whole keyring.
+        boolean dropsKeyring = now.state().getSecretPrefixesCount() == 0
+                && EpochAudit.isBeyond(
+                        step.getToCursor().toByteArray(),
+                        now.state().getReencryption().getEndRevision());
+        if (dropsKeyring && !mayDestroy(now, Integer.MAX_VALUE, step.getRowsList())) {
+            return 1;
         }
-        RewriteRows step = scan.next(rules.current(), keyring);
         EncryptionState after = KeyringAdminService.await(callback -> core.rewrite(step, callback));
         if (after.getReencryption().getComplete()) {
             LOG.info(
@@ -196,15 +208,48 @@ final class EncryptionController implements AutoCloseable {
     }
 
     private long retire(EncryptionState state, Keyring keyring)
-            throws KeyringChangeException, OutdatedException, InterruptedException {
-        if (PeerEncryptionPoll.retirementCandidate(state, keyring) == null) {
+            throws KeyringChangeException, OutdatedException, IOException, InterruptedException {
+        Keyring.Epoch candidate = PeerEncryptionPoll.retirementCandidate(state, keyring);
+        if (candidate == null) {
             return IDLE_MILLIS;
         }
         if (!PeerEncryptionPoll.obstaclesToRetirement(state, peers.ask()).isEmpty()) {
             return TROUBLE_MILLIS;
         }
-        keyrings.retireOldest(state, keyring);
+        refuseIfBlocked(state);
+        EncryptionRules now = rules.current();
+        if (now.state().equals(state) && mayDestroy(now, candidate.number(), List.of())) {
+            keyrings.retireOldest(state, keyring);
+        }
         return 1;
+    }
+
+    /** Whether no row needs the epochs up to {@code lastEpoch}. Restarts re-encryption if that would free them. */
+    private boolean mayDestroy(EncryptionRules now, int lastEpoch, List<RewrittenRow> pending)
+            throws KeyringChangeException, OutdatedException, IOException, InterruptedException {
+        EpochAudit.Finding finding = audit.run(now, unwrapped(), lastEpoch, pending);
+        if (finding == EpochAudit.Finding.NEEDS_REENCRYPTION) {
+            keyrings.restartReencryption(now.state());
+        } else if (finding == EpochAudit.Finding.OUTSIDE_PREFIXES) {
+            blockedVersion = now.state().getVersion();
+        }
+        return finding == EpochAudit.Finding.UNUSED;
+    }
+
+    private void refuseIfBlocked(EncryptionState state) throws KeyringChangeException {
+        if (state.getVersion() == blockedVersion) {
+            throw new KeyringChangeException(
+                    "an old data key is kept because values outside the configured prefixes are"
+                            + " encrypted with it: add the prefixes that were encrypted earlier to the encryption config");
+        }
+    }
+
+    private UnwrappedKeyring unwrapped() throws KeyringChangeException {
+        UnwrappedKeyring keyring = unwrapper.keyring();
+        if (keyring == null) {
+            throw new KeyringChangeException(unwrapper.reason());
+        }
+        return keyring;
     }
 
     @Override
@@ -257,7 +302,7 @@ final class EncryptionController implements AutoCloseable {
             trouble = null;
             byte[] cursor = state.getReencryption().getCursor().toByteArray();
             long end = state.getReencryption().getEndRevision();
-            for (int looked = 0; looked < LOOKED_AT_MAX && rows.isEmpty() && !isBeyond(cursor, end); ) {
+            for (int looked = 0; looked < LOOKED_AT_MAX && rows.isEmpty() && !EpochAudit.isBeyond(cursor, end); ) {
                 cursor = core.scan(cursor, end, LOOKED_AT_A_VIEW, (rowKey, row) -> visit(rowKey, row, rules, keyring));
                 looked += LOOKED_AT_A_VIEW;
                 if (trouble != null) {
@@ -271,10 +316,6 @@ final class EncryptionController implements AutoCloseable {
                     .addAllRows(rows)
                     .setUnreadable(unreadable)
                     .build();
-        }
-
-        private static boolean isBeyond(byte[] cursor, long endRevision) {
-            return cursor.length >= Long.BYTES && Revision.mainOf(cursor) > endRevision;
         }
 
         private boolean visit(byte[] rowKey, byte[] row, EncryptionRules rules, UnwrappedKeyring keyring) {

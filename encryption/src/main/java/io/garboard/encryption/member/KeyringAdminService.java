@@ -169,6 +169,13 @@ public final class KeyringAdminService {
         LOG.info("values are now written with epoch {}: stored ones follow in the background", epoch);
     }
 
+    /** Starts re-encryption again from the first row. */
+    void restartReencryption(EncryptionState state)
+            throws KeyringChangeException, OutdatedException, InterruptedException {
+        replace(state, presentIn(state), true);
+        LOG.warn("stored values still need an old data key: restarting re-encryption");
+    }
+
     /** Destroys the seed of the oldest epoch. */
     void retireOldest(EncryptionState state, Keyring keyring)
             throws KeyringChangeException, OutdatedException, InterruptedException {
@@ -207,7 +214,7 @@ public final class KeyringAdminService {
         return change;
     }
 
-    private static ByteString startOf(Keyring keyring, Keyring.Epoch epoch) {
+    static ByteString startOf(Keyring keyring, Keyring.Epoch epoch) {
         return ByteString.copyFrom(ValueCipher.start(keyring.id(), epoch));
     }
 
