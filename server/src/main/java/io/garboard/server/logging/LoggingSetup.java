@@ -97,6 +97,9 @@ public final class LoggingSetup {
         for (String library : new String[] {"com.linecorp", "io.netty", "io.grpc", "io.micrometer", "org.sqlite"}) {
             context.getLogger(library).setLevel(libraries);
         }
+        // At DEBUG the S3 client logs session tokens and the contents of backups.
+        context.getLogger("org.apache.hc").setLevel(libraries);
+        context.getLogger("software.amazon").setLevel(libraries);
         // It warns of each connection to a unix socket, since that has no SO_KEEPALIVE to set.
         context.getLogger("io.netty.bootstrap").setLevel(Level.ERROR);
     }

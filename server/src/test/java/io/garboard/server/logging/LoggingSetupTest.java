@@ -61,6 +61,17 @@ class LoggingSetupTest {
     }
 
     @Test
+    void theS3ClientLogsNoTokensOrContentsAtDebug() throws Exception {
+        Path file = directory.resolve("x.log");
+        LoggingSetup.start(new LoggingConfig("debug", LoggingConfig.Format.JSON, List.of(file.toString()), true, null));
+        LoggerFactory.getLogger("org.apache.hc.client5.http.wire").debug("secret");
+        LoggerFactory.getLogger("software.amazon.awssdk.request").debug("secret");
+        logger().debug("ours");
+        LoggingSetup.stop();
+        assertThat(Files.readString(file)).contains("ours").doesNotContain("secret");
+    }
+
+    @Test
     void appendsToAFileThatIsThere() throws Exception {
         Path file = directory.resolve("x.log");
         Files.writeString(file, "before\n");
