@@ -59,4 +59,25 @@
     </dependency>
   </dependencies>
 
+  <profiles>
+    <!-- The launcher builds without tests, and there is no test jar then. -->
+    <profile>
+      <id>with-tests</id>
+      <activation>
+        <property>
+          <name>!maven.test.skip</name>
+        </property>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>io.garboard</groupId>
+          <artifactId>raft-core</artifactId>
+          <version>${project.version}</version>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
+
 </project>

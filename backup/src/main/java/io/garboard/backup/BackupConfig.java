@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * What {@code --backup-config} names: YAML, whose keys are in docs/operations.md. A key that is not known is an error.
+ * What {@code --backup-config} names: YAML, whose keys are in docs/backup-restore.md. A key that is not known is an error.
  *
  * @param store what kind of store
  * @param options of the store

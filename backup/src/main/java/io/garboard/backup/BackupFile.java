@@ -1,10 +1,15 @@
 package io.garboard.backup;
 
+import io.garboard.core.command.EncryptionState;
+import io.garboard.core.command.Reencryption;
+import io.garboard.encryption.member.RestoredEncryption;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeParseException;
 import java.time.temporal.ChronoUnit;
+import java.util.Comparator;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -15,27 +20,42 @@ import java.util.regex.Pattern;
  * @param time when it was saved, to the second
  * @param revision the last one in it
  * @param after the revision that its changes follow; 0 if everything is in it
- * @param history what it belongs to
- * @param epoch the oldest epoch of the keyring that comes with it; 0 if nothing is encrypted
+ * @param history a label for people; {@link TimelineLink}s decide what belongs together
+ * @param timeline who wrote it. Format 2 has no timelines, and the label stands in
+ * @param afterIndex the index of the file that its changes follow; 0 for a full backup
+ * @param index the applied log index that it captures. In format 2 the revision stands in
  */
-public record BackupFile(Instant time, long revision, long after, History history, int epoch)
+public record BackupFile(
+        Instant time,
+        long revision,
+        long after,
+        History history,
+        String timeline,
+        long afterIndex,
+        long index,
+        Keys keys)
         implements Comparable<BackupFile> {
+    static final String TIME_FORM = "\\d{8}T\\d{6}Z";
+    static final String HISTORY_FORM = "[0-9a-f]{1,16}-" + TIME_FORM;
+    static final String TIMELINE_FORM = "u?[0-9a-f]{16}";
 
-    private static final String TIME_FORM = "\\d{8}T\\d{6}Z";
-    private static final Pattern NAME =
-            Pattern.compile("(" + TIME_FORM + ")_r(\\d{1,18})_(?:full|after-(\\d{1,18}))_([0-9a-f]{1,16}-" + TIME_FORM
-                    + ")(?:_epoch-(\\d{1,9}))?\\.db\\.gz");
+    private static final Pattern NAME = Pattern.compile("(?<time>" + TIME_FORM + ")_r(?<revision>\\d{1,18})"
+            + "_(?:full|after-(?<after>\\d{1,18}))_(?<history>" + HISTORY_FORM + ")"
+            + "(?:_tl-(?<timeline>" + TIMELINE_FORM + ")_i(?<afterIndex>\\d{1,18})-(?<index>\\d{1,18}))?"
+            + "(?:_keys-(?<keyring>[0-9a-f]{0,8})-(?<reencryptions>\\d{1,9}))?"
+            + "(?:_epoch-(?<epoch>\\d{1,9}))?\\.db\\.gz");
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss'Z'").withZone(ZoneOffset.UTC);
+    private static final Comparator<BackupFile> ORDER = Comparator.comparingLong(BackupFile::index)
+            .thenComparing(BackupFile::time)
+            .thenComparing(BackupFile::name);
 
     /**
-     * One course of events in a cluster. Where a cluster was set back to an earlier state, another one begins: its
-     * revisions are others of the same numbers.
+     * The cluster, and when its history was first saved.
      *
-     * @param begin when it was first saved, to the second, and later than all histories before it
+     * @param begin to the second
      */
     public record History(long clusterId, Instant begin) {
-
         public History {
             begin = begin.truncatedTo(ChronoUnit.SECONDS);
         }
@@ -52,8 +72,38 @@ public record BackupFile(Instant time, long revision, long after, History histor
         }
     }
 
+    /**
+     * How the values in a file are encrypted.
+     *
+     * @param keyring the first digits of the keyring's id; empty without a keyring, and in format 2
+     * @param reencryptions how many have ended
+     * @param epoch the oldest epoch of the keyring; 0 without one
+     */
+    public record Keys(String keyring, long reencryptions, int epoch) {
+        static final Keys NONE = new Keys("", 0, 0);
+
+        static Keys of(EncryptionState state) {
+            String id = RestoredEncryption.keyringId(state);
+            Reencryption last = state.getReencryption();
+            return new Keys(
+                    id.substring(0, Math.min(8, id.length())),
+                    last.getComplete() ? last.getNumber() : Math.max(0, last.getNumber() - 1),
+                    RestoredEncryption.oldestEpoch(state));
+        }
+
+        private String text() {
+            return (keyring.isEmpty() && reencryptions == 0 ? "" : "_keys-" + keyring + "-" + reencryptions)
+                    + (epoch == 0 ? "" : "_epoch-" + epoch);
+        }
+    }
+
     public BackupFile {
         time = time.truncatedTo(ChronoUnit.SECONDS);
+    }
+
+    /** A file of format 2. */
+    public BackupFile(Instant time, long revision, long after, History history, int epoch) {
+        this(time, revision, after, history, history.toString(), after, revision, new Keys("", 0, epoch));
     }
 
     /** Reads a name; empty if it is not of this form. */
@@ -63,15 +113,33 @@ public record BackupFile(Instant time, long revision, long after, History histor
             return Optional.empty();
         }
         try {
+            Instant time = instant(matcher.group("time"));
+            long revision = number(matcher, "revision");
+            long after = number(matcher, "after");
+            History history = History.parse(matcher.group("history"));
+            int epoch = (int) number(matcher, "epoch");
+            String timeline = matcher.group("timeline");
+            if (timeline == null) {
+                return Optional.of(new BackupFile(time, revision, after, history, epoch));
+            }
+            Keys keys = new Keys(
+                    Objects.requireNonNullElse(matcher.group("keyring"), ""), number(matcher, "reencryptions"), epoch);
             return Optional.of(new BackupFile(
-                    instant(matcher.group(1)),
-                    Long.parseLong(matcher.group(2)),
-                    matcher.group(3) == null ? 0 : Long.parseLong(matcher.group(3)),
-                    History.parse(matcher.group(4)),
-                    matcher.group(5) == null ? 0 : Integer.parseInt(matcher.group(5))));
+                    time,
+                    revision,
+                    after,
+                    history,
+                    timeline,
+                    number(matcher, "afterIndex"),
+                    number(matcher, "index"),
+                    keys));
         } catch (DateTimeParseException e) {
             return Optional.empty();
         }
+    }
+
+    private static long number(Matcher matcher, String group) {
+        return Long.parseLong(Objects.requireNonNullElse(matcher.group(group), "0"));
     }
 
     /** A time as it stands in names. */
@@ -88,23 +156,24 @@ public record BackupFile(Instant time, long revision, long after, History histor
         return after == 0;
     }
 
-    /** Whether a state that ends at {@code revision} can go on with these changes: its values can be decrypted then. */
-    boolean continues(BackupFile full, long lastRevision) {
-        return !isFull() && history.equals(full.history) && epoch == full.epoch && after <= lastRevision;
+    boolean isFormat2() {
+        return timeline.indexOf('-') >= 0;
+    }
+
+    /** Whether its cluster recorded it in the replicated lineage. */
+    boolean isMarked() {
+        return !isFormat2() && !timeline.startsWith(Timeline.UNMARKED);
     }
 
     /** Its name in the store. */
     public String name() {
         return text(time) + "_r" + revision + (isFull() ? "_full_" : "_after-" + after + "_") + history
-                + (epoch == 0 ? "" : "_epoch-" + epoch) + ".db.gz";
+                + (isFormat2() ? "" : "_tl-" + timeline + "_i" + afterIndex + "-" + index) + keys.text() + ".db.gz";
     }
 
-    /** By what is in them: clocks may be put back, but a history never is, since another one begins then. */
+    /** The order within one history: by the log, since clocks can go backwards. */
     @Override
     public int compareTo(BackupFile other) {
-        int order = history.begin.compareTo(other.history.begin);
-        order = order != 0 ? order : Long.compare(revision, other.revision);
-        order = order != 0 ? order : time.compareTo(other.time);
-        return order != 0 ? order : name().compareTo(other.name());
+        return ORDER.compare(this, other);
     }
 }

@@ -2,9 +2,12 @@ package io.garboard.backup;
 
 import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
+import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ExecutionException;
+import java.util.function.LongSupplier;
 
 /**
  * Keeps a store up to date from which any revision can be restored, if its member is the one to do so.
@@ -16,6 +19,7 @@ import java.util.concurrent.ExecutionException;
  */
 public final class BackupTask implements AutoCloseable {
 
+    private final SavedMember member;
     private final BackupStore store;
     private final ChangeSpool spool;
     final ChangeCapture capture;
@@ -37,13 +41,31 @@ public final class BackupTask implements AutoCloseable {
             TestRestore.Restorer restorer,
             InstantSource clock)
             throws IOException {
+        this(member, store, config, restorer, clock, new SecureRandom()::nextLong);
+    }
+
+    BackupTask(
+            SavedMember member,
+            BackupStore store,
+            BackupConfig config,
+            TestRestore.Restorer restorer,
+            InstantSource clock,
+            LongSupplier timelineIds)
+            throws IOException {
         this.store = store;
+        this.member = member;
         spool = new ChangeSpool(member.changes(), (long) config.waitingMib() << 20);
         capture = new ChangeCapture(member, spool, config.changesEvery(), clock);
         upload = new ChangeUpload(spool, store);
-        fulls = new FullBackup(member, spool, store, config, clock);
+        fulls = new FullBackup(
+                member,
+                spool,
+                store,
+                config,
+                clock,
+                new TimelineKeeper(member, spool, store, config, clock, timelineIds));
         tests = new TestRestore(member, spool, fulls, store, config, restorer, clock);
-        keys = new KeyCheck(member, spool, store, config.testEvery(), restorer, clock);
+        keys = new KeyCheck(spool, store, config.testEvery(), restorer, clock);
         loops = List.of(
                 new BackupLoop("read-changes", capture::step),
                 new BackupLoop("save-changes", upload::step),
@@ -74,12 +96,31 @@ public final class BackupTask implements AutoCloseable {
 
     /** Up to which revision this member has saved; 0 if it has not. Any thread. */
     public long savedRevision() {
-        return spool.savedRevision();
+        return timeline().map(timeline -> timeline.saved().revision()).orElse(0L);
+    }
+
+    Optional<Timeline> timeline() {
+        return Optional.ofNullable(spool.timeline());
+    }
+
+    /** What the store holds of this cluster's own history, whichever member writes it. Any thread. */
+    public BackupHistory history() throws IOException, InterruptedException {
+        Catalog catalog = Catalog.read(store);
+        if (!member.service().canMark()) {
+            return catalog.of(member.clusterId()).heads().stream().findFirst().orElse(catalog.history(""));
+        }
+        return member.lineage().getTimelinesList().stream()
+                .filter(timeline -> !timeline.getRestored() && timeline.getIndex() > 0)
+                .reduce((earlier, later) -> later)
+                .map(timeline -> catalog.history(timeline.getId()))
+                .orElse(catalog.history(""));
     }
 
     /** Up to when everything can be restored, in milliseconds since 1970, as far as this member knows. Any thread. */
     public long savedMillis() {
-        return spool.savedTime().toEpochMilli();
+        return timeline()
+                .map(timeline -> timeline.saved().time().toEpochMilli())
+                .orElse(0L);
     }
 
     /** When a restored backup was last found equal to the member, in milliseconds since 1970. Any thread. */
@@ -97,12 +138,12 @@ public final class BackupTask implements AutoCloseable {
         return tests.failures();
     }
 
-    /** How many full files that are kept cannot be decrypted any more. Any thread. */
+    /** How many sampled files that are kept cannot be decrypted any more. Any thread. */
     public int unreadableFiles() {
         return keys.unreadable();
     }
 
-    /** How often changes went missing, because the store was away for too long. Any thread. */
+    /** How often changes went missing, because the store was down for too long or lost files. Any thread. */
     public long gaps() {
         return spool.gaps();
     }

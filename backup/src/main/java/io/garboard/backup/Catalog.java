@@ -3,33 +3,26 @@ package io.garboard.backup;
 import io.garboard.spi.backup.BackupStore;
 import io.garboard.spi.backup.BackupStore.StoredFile;
 import java.io.IOException;
-import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-/**
- * The files of a store, in the order of histories and revisions. Immutable.
- *
- * <p>Changes go with every full file of their history from which there is no gap to them, so what is saved while a new
- * full file is still on its way counts for both.
- *
- * @param proofs in the same order
- */
-public record Catalog(List<BackupFile> files, List<Proof> proofs) {
-
+/** The listing of a store, and the histories that it holds. Immutable. */
+public record Catalog(List<BackupFile> files, List<Proof> proofs, List<TimelineLink> links) {
     public Catalog {
         files = files.stream().sorted().toList();
         proofs = proofs.stream()
-                .sorted(Comparator.comparing((Proof proof) -> proof.history().begin())
-                        .thenComparing(Proof::revision)
-                        .thenComparing(Proof::time))
+                .sorted(Comparator.comparingLong(Proof::index).thenComparing(Proof::time))
                 .toList();
+        links = List.copyOf(links);
     }
 
     /** What there is now; files of other names are somebody else's. */
@@ -37,108 +30,129 @@ public record Catalog(List<BackupFile> files, List<Proof> proofs) {
         List<String> names = store.list().stream().map(StoredFile::name).toList();
         return new Catalog(
                 names.stream().map(BackupFile::parse).flatMap(Optional::stream).toList(),
-                names.stream().map(Proof::parse).flatMap(Optional::stream).toList());
-    }
-
-    /** The ids of the clusters that there are files of. */
-    public Set<Long> clusters() {
-        return files.stream().map(file -> file.history().clusterId()).collect(Collectors.toCollection(TreeSet::new));
+                names.stream().map(Proof::parse).flatMap(Optional::stream).toList(),
+                names.stream()
+                        .map(TimelineLink::parse)
+                        .flatMap(Optional::stream)
+                        .toList());
     }
 
     /** Those of one cluster. */
     public Catalog of(long clusterId) {
+        return only(file -> file.history().clusterId() == clusterId);
+    }
+
+    Catalog only(Predicate<BackupFile> wanted) {
+        return new Catalog(files.stream().filter(wanted).toList(), proofs, links);
+    }
+
+    Catalog with(TimelineLink link) {
         return new Catalog(
-                files.stream()
-                        .filter(file -> file.history().clusterId() == clusterId)
-                        .toList(),
+                files, proofs, Stream.concat(links.stream(), Stream.of(link)).toList());
+    }
+
+    /** What a timeline continues or replaces. */
+    Ancestry ancestry(String timeline) {
+        return Ancestry.of(
+                timeline, Stream.concat(links.stream(), format2Links().stream()).toList());
+    }
+
+    /** What a timeline continues. */
+    Ancestry continued(String timeline) {
+        return Ancestry.of(
+                timeline, links.stream().filter(TimelineLink::continues).toList());
+    }
+
+    /**
+     * Format 2 has no links. A history of it counts as replaced only by one of the same cluster that starts where it
+     * ends or later, in both time and revision. An emptied member's never does.
+     */
+    private List<TimelineLink> format2Links() {
+        Collection<List<BackupFile>> histories = files.stream()
+                .filter(BackupFile::isFormat2)
+                .collect(Collectors.groupingBy(BackupFile::timeline))
+                .values();
+        List<TimelineLink> implied = new ArrayList<>();
+        for (List<BackupFile> older : histories) {
+            BackupFile end = older.get(older.size() - 1);
+            for (List<BackupFile> newer : histories) {
+                BackupFile start = newer.get(0);
+                if (start.history().clusterId() == end.history().clusterId()
+                        && start.history().begin().isAfter(end.history().begin())
+                        && !start.history().begin().isBefore(end.time())
+                        && start.revision() >= end.revision()) {
+                    implied.add(new TimelineLink(start.time(), start.timeline(), false, end.timeline(), end.index()));
+                }
+            }
+        }
+        return implied;
+    }
+
+    /** The files of a timeline and of those that it continues. */
+    public BackupHistory history(String timeline) {
+        Ancestry continued = continued(timeline);
+        return new BackupHistory(
+                timeline,
+                files.stream().filter(continued::includes).toList(),
                 proofs.stream()
-                        .filter(proof -> proof.history().clusterId() == clusterId)
+                        .filter(proof -> continued.includes(proof.timeline(), proof.index()))
                         .toList());
     }
 
-    /** The newest full file. */
-    Optional<BackupFile> lastFull() {
-        return lastFull(file -> true);
+    /** The histories that nothing descends from, most recently written first. */
+    public List<BackupHistory> heads() {
+        Map<String, BackupFile> tips = new HashMap<>();
+        files.forEach(file -> tips.put(file.timeline(), file));
+        Map<BackupFile, Ancestry> heads = new LinkedHashMap<>();
+        for (BackupFile tip : tips.values().stream()
+                .sorted(Comparator.comparing(BackupFile::time)
+                        .thenComparing(Comparator.naturalOrder())
+                        .reversed())
+                .toList()) {
+            if (heads.values().stream().noneMatch(head -> head.includes(tip))) {
+                Ancestry ancestry = ancestry(tip.timeline());
+                heads.keySet().removeIf(ancestry::includes);
+                heads.put(tip, ancestry);
+            }
+        }
+        return heads.keySet().stream().map(tip -> history(tip.timeline())).toList();
     }
 
-    private Optional<BackupFile> lastFull(Predicate<BackupFile> wanted) {
-        return files.stream().filter(BackupFile::isFull).filter(wanted).reduce((first, second) -> second);
-    }
-
-    /** What was last restored as a test, of what can be restored from a full file on. */
-    public Optional<Proof> proofOf(BackupFile full) {
-        return proofs.stream().filter(proof -> proof.isOf(full)).reduce((first, second) -> second);
+    /** The heads, then the histories that they replace. */
+    public List<BackupHistory> histories() {
+        List<BackupHistory> all = new ArrayList<>();
+        Catalog rest = this;
+        while (!rest.files.isEmpty()) {
+            for (BackupHistory head : rest.heads()) {
+                all.add(history(head.timeline()));
+                Ancestry continued = continued(head.timeline());
+                rest = rest.only(file -> !continued.includes(file));
+            }
+        }
+        return all;
     }
 
     /**
-     * The files that a revision takes: a full one, then changes without a gap, the last of which may go beyond it. Of
-     * several histories that have it, the newest.
+     * The history that a timeline belongs to. A timeline ends with each leader change, so an older id selects what
+     * continues it.
      *
-     * @return empty if none reaches it
+     * @throws IOException if there is none, or several continue it
      */
-    public List<BackupFile> chainTo(long revision) {
-        return lastFull(full -> full.revision() <= revision
-                        && last(chain(full, revision)).revision() >= revision)
-                .map(full -> chain(full, revision))
-                .orElse(List.of());
-    }
-
-    /** The files that the state at some time takes, as far as it was saved by then; empty if there is none. */
-    public List<BackupFile> chainAt(Instant time) {
-        Catalog then = new Catalog(
-                files.stream().filter(file -> !file.time().isAfter(time)).toList(), List.of());
-        return then.newestChain();
-    }
-
-    /** All that can be restored from the newest full file on; empty if there is none. */
-    public List<BackupFile> newestChain() {
-        return lastFull().map(full -> chain(full, Long.MAX_VALUE)).orElse(List.of());
-    }
-
-    /**
-     * What can be restored, in that order: each from a full file as far as there is no gap, and only those that begin
-     * where the one before does not reach.
-     */
-    public List<List<BackupFile>> chains() {
-        List<List<BackupFile>> chains = new ArrayList<>();
-        for (BackupFile full : files.stream().filter(BackupFile::isFull).toList()) {
-            BackupFile end = chains.isEmpty() ? null : last(last(chains));
-            if (end == null || !end.history().equals(full.history()) || end.revision() < full.revision()) {
-                chains.add(chain(full, Long.MAX_VALUE));
+    public BackupHistory find(String timeline) throws IOException {
+        List<BackupHistory> found = new ArrayList<>();
+        for (BackupHistory history : histories()) {
+            if (history.timeline().equals(timeline)) {
+                return history;
+            }
+            if (continued(history.timeline()).includes(timeline)) {
+                found.add(history);
             }
         }
-        return chains;
-    }
-
-    private static <T> T last(List<T> list) {
-        return list.get(list.size() - 1);
-    }
-
-    /** What follows a full file without a gap, until a revision is reached; always with the file that gets furthest. */
-    List<BackupFile> chain(BackupFile full, long revision) {
-        List<BackupFile> changes = files.stream()
-                .filter(file -> file.continues(full, Long.MAX_VALUE))
-                .sorted(Comparator.comparingLong(BackupFile::after))
-                .toList();
-        List<BackupFile> chain = new ArrayList<>(List.of(full));
-        BackupFile best = full;
-        for (int i = 0; last(chain).revision() < revision; chain.add(best)) {
-            for (;
-                    i < changes.size()
-                            && changes.get(i).continues(full, last(chain).revision());
-                    i++) {
-                best = changes.get(i).revision() > best.revision() ? changes.get(i) : best;
-            }
-            if (best.equals(last(chain))) {
-                break;
-            }
+        if (found.size() != 1) {
+            throw new IOException(
+                    (found.isEmpty() ? "the store has no timeline " : "several histories continue timeline ") + timeline
+                            + ": use an id that garboard backup list prints");
         }
-        return chain;
-    }
-
-    /** The last revision that can be restored; 0 if there is none. */
-    public long lastRevision() {
-        List<BackupFile> newest = newestChain();
-        return newest.isEmpty() ? 0 : last(newest).revision();
+        return found.get(0);
     }
 }

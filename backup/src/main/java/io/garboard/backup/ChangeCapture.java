@@ -1,5 +1,6 @@
 package io.garboard.backup;
 
+import com.google.protobuf.ByteString;
 import io.garboard.backup.ChangeSpool.Position;
 import io.garboard.backup.ChangeSpool.Waiting;
 import java.io.IOException;
@@ -32,39 +33,41 @@ final class ChangeCapture {
         if (from == null || !interval.isOver(every, now)) {
             return;
         }
-        if (member.revision() > from.revision()) {
-            read(from, now);
-        } else {
-            spool.unchanged(from, now);
+        // A linearizable read first, so that the state includes everything acknowledged by now.
+        var unused = member.revision();
+        try (MemberState state = MemberState.after(member.service(), from.file().revision())) {
+            if (state.isCompacted()) {
+                spool.giveUp("they were compacted before they could be read");
+            } else if (!from.timeline().isLatestIn(state.info().lineage())) {
+                return;
+            } else if (spool.isChanged(from, state.revision(), state.info())) {
+                write(from, state, now);
+            } else {
+                spool.unchanged(from, now);
+            }
         }
         interval.begin(now);
     }
 
-    private void read(Position from, Instant now) throws IOException, InterruptedException {
-        try (MemberState state = MemberState.after(member.service(), from.revision())) {
-            if (state.isCompacted()) {
-                spool.giveUp("they were compacted before they could be read");
-                return;
+    private void write(Position from, MemberState state, Instant now) throws IOException, InterruptedException {
+        BackupFile file = from.timeline().file(now, state, from.file());
+        Path path = spool.directory().resolve(file.name());
+        boolean done = false;
+        try {
+            ByteString sha256;
+            try (OutputStream out = Files.newOutputStream(path)) {
+                sha256 = state.writeTo(out);
             }
-            // Looked up last: an epoch that has been retired meanwhile is not in what was read.
-            BackupFile file = new BackupFile(
-                    now,
-                    state.revision(),
-                    from.revision(),
-                    from.history(),
-                    member.epoch().getAsInt());
-            Path path = spool.directory().resolve(file.name());
-            boolean done = false;
-            try {
-                try (OutputStream out = Files.newOutputStream(path)) {
-                    state.writeTo(out);
-                }
-                spool.add(from, new Waiting(path, file, now, Files.size(path)));
+            if (from.timeline().mark(file, sha256)) {
+                spool.add(
+                        from,
+                        new Waiting(path, file, now, Files.size(path)),
+                        state.info().digest());
                 done = true;
-            } finally {
-                if (!done) {
-                    Files.deleteIfExists(path);
-                }
+            }
+        } finally {
+            if (!done) {
+                Files.deleteIfExists(path);
             }
         }
     }

@@ -1,11 +1,13 @@
 package io.garboard.backup;
 
-import io.garboard.backup.BackupFile.History;
+import com.google.protobuf.ByteString;
+import io.garboard.core.service.SnapshotInfo;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayDeque;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,8 +24,8 @@ final class ChangeSpool {
 
     private static final Logger LOG = LoggerFactory.getLogger(ChangeSpool.class);
 
-    /** Up to where changes have been read, and in which history. */
-    record Position(History history, long revision) {}
+    /** The file that the next change file follows. */
+    record Position(Timeline timeline, BackupFile file) {}
 
     /** Changes that wait; {@code asOf}: with them, everything that was there at this time is saved. */
     record Waiting(Path path, BackupFile file, Instant asOf, long sizeBytes) {}
@@ -35,11 +37,12 @@ final class ChangeSpool {
     private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
     private long waitingBytes;
     private @Nullable Position position;
-    /** Whether the store has a full file that the changes follow. */
-    private boolean restorable;
+    private @Nullable Timeline timeline;
 
-    private long savedRevision;
-    private Instant savedTime = Instant.EPOCH;
+    /** Of the unversioned state at the position; empty if the next capture must write a file in any case. */
+    private ByteString digest = ByteString.EMPTY;
+
+    private @Nullable SnapshotInfo newestFull;
     private long gaps;
 
     /** In an empty directory, which is made if need be. */
@@ -57,33 +60,51 @@ final class ChangeSpool {
         return position;
     }
 
-    synchronized boolean isRestorable() {
-        return position != null && restorable;
+    /** Null while this member writes no backups. */
+    synchronized @Nullable Timeline timeline() {
+        return timeline;
     }
 
-    /** Begins behind what the store has, or is about to get; {@code restorable}: whether it has that. */
-    synchronized void begin(Position at, boolean isRestorable) {
-        drop();
-        position = at;
-        restorable = isRestorable;
+    /** Starts a timeline; {@code parent} is the stored file that it continues, or null to wait for a full backup. */
+    synchronized void begin(Timeline started, @Nullable BackupFile parent) {
+        end();
+        timeline = started;
+        position = parent == null ? null : new Position(started, parent);
     }
 
-    /** The store has a new full file of this history. */
-    synchronized void fullSaved(long revision) {
-        savedRevision = restorable ? savedRevision : revision;
-        restorable = position != null;
+    /** Changes are read from here on if none are yet: history may be compacted during the upload. */
+    synchronized void fullCaptured(Timeline of, BackupFile full, SnapshotInfo info) {
+        newestFull = info;
+        of.saved().expect(full);
+        if (position == null) {
+            position = new Position(of, full);
+            digest = info.digest();
+        }
     }
 
-    /** What follows cannot be restored with the full files that there are, though changes go on. */
-    synchronized void needFull() {
-        restorable = false;
+    /** Makes the next capture write a file even if nothing has changed. */
+    synchronized void requireFile() {
+        digest = ByteString.EMPTY;
+    }
+
+    /** Whether a state differs from the position, or from a later full backup that caught a passing change. */
+    synchronized boolean isChanged(Position from, long revision, SnapshotInfo info) {
+        return info.index() > from.file().index()
+                && (revision > from.file().revision()
+                        || !info.digest().equals(digest)
+                        || (newestFull != null
+                                && newestFull.index() > from.file().index()
+                                && !newestFull.digest().equals(digest)));
     }
 
     /** Another member saves, or none does. */
     synchronized void end() {
         drop();
-        position = null;
-        restorable = false;
+        timeline = null;
+    }
+
+    synchronized void countGap() {
+        gaps++;
     }
 
     /** Changes are missing. */
@@ -93,14 +114,16 @@ final class ChangeSpool {
             LOG.error(
                     "changes after revision {} are not in the backups: {}. Everything is saved anew",
                     waiting.isEmpty()
-                            ? position.revision()
+                            ? position.file().revision()
                             : waiting.getFirst().file().after(),
                     reason);
         }
-        end();
+        drop();
     }
 
     private void drop() {
+        position = null;
+        digest = ByteString.EMPTY;
         waiting.forEach(file -> delete(file.path()));
         waiting.clear();
         waitingBytes = 0;
@@ -115,14 +138,15 @@ final class ChangeSpool {
     }
 
     /** Takes changes that were read from a position, unless that has changed meanwhile. */
-    synchronized void add(Position from, Waiting changes) {
+    synchronized void add(Position from, Waiting changes, ByteString stateDigest) {
         if (!from.equals(position)) {
             delete(changes.path());
             return;
         }
         waiting.add(changes);
         waitingBytes += changes.sizeBytes();
-        position = new Position(from.history(), changes.file().revision());
+        position = new Position(from.timeline(), changes.file());
+        digest = stateDigest;
         if (waitingBytes > bytesMax) {
             giveUp("the store has not taken anything for so long that no more can wait (waitingMiB)");
         }
@@ -130,9 +154,8 @@ final class ChangeSpool {
 
     /** There was nothing new behind a position. */
     synchronized void unchanged(Position at, Instant now) {
-        if (at.equals(position) && waiting.isEmpty() && restorable) {
-            savedTime = now;
-            savedRevision = at.revision();
+        if (at.equals(position)) {
+            at.timeline().saved().confirm(at.file(), now);
         }
     }
 
@@ -146,20 +169,8 @@ final class ChangeSpool {
         if (waiting.remove(changes)) {
             waitingBytes -= changes.sizeBytes();
             delete(changes.path());
-            if (restorable) {
-                savedRevision = changes.file().revision();
-                savedTime = changes.asOf();
-            }
+            Objects.requireNonNull(timeline).saved().add(changes.file(), changes.asOf());
         }
-    }
-
-    synchronized long savedRevision() {
-        return savedRevision;
-    }
-
-    /** Up to when everything can be restored. */
-    synchronized Instant savedTime() {
-        return savedTime;
     }
 
     /** How often changes went missing. */

@@ -1,10 +1,9 @@
 package io.garboard.backup;
 
-import io.garboard.backup.BackupFile.History;
-import io.garboard.backup.ChangeSpool.Position;
+import com.google.protobuf.ByteString;
 import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
-import java.nio.file.Files;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -16,32 +15,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Saves everything when it is due, and says from where on changes are to be read. What is in the store says how far it
- * is, so whoever saves next goes on.
+ * Takes a full backup when one is due, and then applies retention.
  *
  * <p>Confined to one thread, but for {@link #request}.
  */
 final class FullBackup {
 
     private static final Logger LOG = LoggerFactory.getLogger(FullBackup.class);
+    private static final String OTHER_MEMBER = "another member saves now: ask that one";
 
     private final SavedMember member;
     private final ChangeSpool spool;
     private final BackupStore store;
     private final BackupConfig config;
     private final InstantSource clock;
-    /** Whether this member is the one that saves, and knows what the store has. */
-    private boolean isAtWork;
-    /** What this member's state belongs to; null if nothing of it has been saved. */
-    private @Nullable History history;
-
-    private int epoch;
-    private final Interval interval = new Interval();
-    private volatile Instant lastSaved = Instant.MIN;
+    private final TimelineKeeper keeper;
+    private volatile long lastSaved;
     /** Guarded by itself. */
     private final List<CompletableFuture<BackupFile>> requests = new ArrayList<>();
 
-    FullBackup(SavedMember member, ChangeSpool spool, BackupStore store, BackupConfig config, InstantSource clock) {
+    FullBackup(
+            SavedMember member,
+            ChangeSpool spool,
+            BackupStore store,
+            BackupConfig config,
+            InstantSource clock,
+            TimelineKeeper keeper) {
+        this.keeper = keeper;
         this.member = member;
         this.spool = spool;
         this.store = store;
@@ -49,8 +49,8 @@ final class FullBackup {
         this.clock = clock;
     }
 
-    /** When this member last saved everything. Any thread. */
-    Instant lastSaved() {
+    /** The index of this member's latest full backup; 0 if it has taken none. Any thread. */
+    long lastSaved() {
         return lastSaved;
     }
 
@@ -65,25 +65,21 @@ final class FullBackup {
 
     void step() throws IOException, InterruptedException {
         if (!member.service().isChosen(config.member())) {
-            isAtWork = false;
             spool.end();
-            answer(takeRequests(), null, new IOException("another member saves now: ask that one"));
+            answer(takeRequests(), null, new IOException(OTHER_MEMBER));
             return;
-        }
-        if (!isAtWork) {
-            goOn(Catalog.read(store).of(member.clusterId()));
-            isAtWork = true;
         }
         List<CompletableFuture<BackupFile>> asked = takeRequests();
-        if (asked.isEmpty() && !isDue()) {
-            return;
-        }
         try {
+            Timeline timeline = keeper.step();
+            if (asked.isEmpty() && !isDue(timeline.saved())) {
+                return;
+            }
             // Also finds out whether the store is there, before the member reads all that it has.
-            Catalog known = Catalog.read(store).of(member.clusterId());
-            BackupFile saved = save(known);
+            Catalog known = keeper.audit(timeline);
+            BackupFile saved = save(timeline);
             answer(asked, saved, null);
-            deleteSuperfluous(known, saved);
+            deleteSuperfluous(known.only(known.ancestry(timeline.id())::includes), saved);
         } catch (IOException | InterruptedException | RuntimeException e) {
             answer(asked, null, e);
             throw e;
@@ -114,69 +110,36 @@ final class FullBackup {
         }
     }
 
-    /** Has changes read from where the store ends, if this member's state is a later one of what it has. */
-    private void goOn(Catalog known) throws IOException, InterruptedException {
-        BackupFile full = known.lastFull().orElse(null);
-        if (full == null || !isOfThisState(full.history()) || known.lastRevision() > member.revision()) {
-            history = null;
-            return;
+    private boolean isDue(SavedChain saved) {
+        if (spool.position() == null || saved.needsFull()) {
+            return true;
         }
-        Files.deleteIfExists(member.newHistory());
-        history = full.history();
-        epoch = full.epoch();
+        // Either way round, since the clock may have been put back.
+        return Duration.between(saved.chain().get(0).time(), clock.instant())
+                        .abs()
+                        .compareTo(config.fullEvery())
+                >= 0;
+    }
+
+    private BackupFile save(Timeline timeline) throws IOException, InterruptedException {
+        // Both before the state is read, which may take minutes: it includes everything acknowledged by this time.
         Instant now = clock.instant();
-        interval.begin(full.time().isBefore(now) ? full.time() : now);
-        spool.begin(new Position(full.history(), known.lastRevision()), true);
-    }
-
-    /** Whether it began after this member's state did: then another member has saved that. */
-    private boolean isOfThisState(History saved) throws IOException {
-        return !Files.exists(member.newHistory())
-                || saved.begin()
-                        .isAfter(Files.getLastModifiedTime(member.newHistory()).toInstant());
-    }
-
-    private boolean isDue() {
-        if (epoch != member.epoch().getAsInt()) {
-            spool.needFull();
-        }
-        return !spool.isRestorable() || interval.isOver(config.fullEvery(), clock.instant());
-    }
-
-    private BackupFile save(Catalog known) throws IOException, InterruptedException {
-        // Both before the state is read, which may take minutes: it is at least as new then, and has no older epoch.
-        Instant now = clock.instant();
-        int oldestEpoch = member.epoch().getAsInt();
+        var unused = member.revision();
         try (MemberState state = MemberState.after(member.service(), 0)) {
-            History belongsTo = history == null ? newHistory(known, now) : history;
-            if (spool.position() == null) {
-                // While this is on its way, the member's history may be compacted.
-                spool.begin(new Position(belongsTo, state.revision()), false);
+            BackupFile file = timeline.file(now, state, null);
+            if (!timeline.mark(file, ByteString.EMPTY)) {
+                throw new IOException(OTHER_MEMBER);
             }
-            history = belongsTo;
-            BackupFile file = new BackupFile(now, state.revision(), 0, belongsTo, oldestEpoch);
+            spool.fullCaptured(timeline, file, state.info());
             try (BackupStore.NewFile target = store.create(file.name())) {
                 state.writeTo(target);
                 target.commit();
             }
-            epoch = oldestEpoch;
-            interval.begin(now);
-            spool.fullSaved(file.revision());
-            lastSaved = now;
-            Files.deleteIfExists(member.newHistory());
+            timeline.saved().add(file, now);
+            lastSaved = file.index();
             LOG.info("backup saved: file={}", file.name());
             return file;
         }
-    }
-
-    /** Later than all that the store has, though this clock may be behind that of who saved them. */
-    private History newHistory(Catalog known, Instant now) {
-        Instant begin = now;
-        for (BackupFile file : known.files()) {
-            Instant next = file.history().begin().plusSeconds(1);
-            begin = next.isAfter(begin) ? next : begin;
-        }
-        return new History(member.clusterId(), begin);
     }
 
     private void deleteSuperfluous(Catalog before, BackupFile saved) throws IOException {
@@ -187,8 +150,7 @@ final class FullBackup {
                 .max(Comparator.naturalOrder())
                 .filter(latest -> latest.isBefore(saved.time()))
                 .orElse(saved.time());
-        List<String> superfluous =
-                config.retention().superfluous(Catalog.read(store).of(member.clusterId()), now);
+        List<String> superfluous = config.retention().superfluous(Catalog.read(store), saved.timeline(), now);
         for (String name : superfluous) {
             store.delete(name);
         }

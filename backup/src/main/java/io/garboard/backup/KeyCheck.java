@@ -4,13 +4,14 @@ import com.google.protobuf.ByteString;
 import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.NoSuchFileException;
 import java.time.Duration;
 import java.time.InstantSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks now and then whether all full files that are kept can still be decrypted: a key that was retired since they
+ * Looks now and then whether all files that are kept can still be decrypted: a key that was retired since they
  * were made may have to come back while somebody has it. Confined to one thread, but for the figure.
  */
 final class KeyCheck {
@@ -19,7 +20,6 @@ final class KeyCheck {
 
     private static final Duration AFTER_TROUBLE = Duration.ofMinutes(10);
 
-    private final SavedMember member;
     private final ChangeSpool spool;
     private final BackupStore store;
     private final Duration every;
@@ -28,14 +28,8 @@ final class KeyCheck {
     private final Interval interval = new Interval();
     private volatile int unreadable;
 
-    KeyCheck(
-            SavedMember member,
-            ChangeSpool spool,
-            BackupStore store,
-            Duration every,
-            TestRestore.Restorer restorer,
-            InstantSource clock) {
-        this.member = member;
+    KeyCheck(ChangeSpool spool, BackupStore store, Duration every, TestRestore.Restorer restorer, InstantSource clock) {
+
         this.spool = spool;
         this.store = store;
         this.every = every;
@@ -43,13 +37,14 @@ final class KeyCheck {
         this.clock = clock;
     }
 
-    /** How many full files cannot be read any more. Any thread. */
+    /** How many of the sampled files cannot be read any more. Any thread. */
     int unreadable() {
         return unreadable;
     }
 
     void step() throws IOException {
-        if (!spool.isRestorable() || every.isZero()) {
+        Timeline timeline = spool.timeline();
+        if (timeline == null || timeline.saved().chain().isEmpty() || every.isZero()) {
             unreadable = 0;
             interval.end();
             return;
@@ -58,25 +53,32 @@ final class KeyCheck {
         if (!interval.isOver(length, clock.instant())) {
             return;
         }
-        Catalog catalog = Catalog.read(store).of(member.clusterId());
+        Catalog catalog = Catalog.read(store);
         int count = 0;
-        for (BackupFile full :
-                catalog.files().stream().filter(BackupFile::isFull).toList()) {
-            try {
-                check(catalog, full);
-            } catch (MissingKeyException e) {
-                count++;
-                LOG.error("a backup that is kept cannot be read any more: {}: {}", full.name(), e.getMessage());
+        for (BackupHistory history :
+                catalog.only(catalog.ancestry(timeline.id())::includes).histories()) {
+            for (BackupFile file : KeySamples.of(history.files())) {
+                try {
+                    check(history, file);
+                } catch (NoSuchFileException e) {
+                    LOG.debug("deleted since the listing: file={}", file.name());
+                } catch (MissingKeyException e) {
+                    if (count++ == 0 || file.isFull()) {
+                        LOG.error("a backup that is kept cannot be read any more: {}: {}", file.name(), e.getMessage());
+                    }
+                }
             }
         }
         unreadable = count;
         interval.begin(clock.instant());
     }
 
-    private void check(Catalog catalog, BackupFile full) throws IOException {
-        // Unwraps the key of the file.
-        store.open(full.name()).close();
-        Proof proof = catalog.proofOf(full).orElse(null);
+    private void check(BackupHistory history, BackupFile file) throws IOException {
+        if (store instanceof EncryptedStore) {
+            // Unwraps the key of the file.
+            store.open(file.name()).close();
+        }
+        Proof proof = history.proofOf(file).orElse(null);
         if (proof != null) {
             try (InputStream keyring = store.open(proof.name())) {
                 restorer.unwrap(ByteString.readFrom(keyring));

@@ -1,11 +1,14 @@
 package io.garboard.backup;
 
+import com.google.protobuf.ByteString;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.service.BackupService;
+import io.garboard.core.service.SnapshotInfo;
 import io.garboard.core.service.SnapshotStream;
 import io.garboard.etcd.rpc.SnapshotResponse;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.util.Objects;
 import java.util.concurrent.Semaphore;
 import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
@@ -53,13 +56,20 @@ final class MemberState implements AutoCloseable {
         return stream.revision();
     }
 
-    /** Writes all of it, compressed. */
-    void writeTo(OutputStream target) throws IOException, InterruptedException {
+    SnapshotInfo info() {
+        return Objects.requireNonNull(stream.info());
+    }
+
+    /** Writes all of it, compressed, and returns the database's SHA-256, which is its last piece. */
+    ByteString writeTo(OutputStream target) throws IOException, InterruptedException {
         GZIPOutputStream compressed = new GZIPOutputStream(target, BUFFER_BYTES);
+        ByteString last = ByteString.EMPTY;
         for (SnapshotResponse piece = first; piece != null; piece = next()) {
-            piece.getBlob().writeTo(compressed);
+            last = piece.getBlob();
+            last.writeTo(compressed);
         }
         compressed.finish();
+        return last;
     }
 
     /** Null if there is no more, or if it has been compacted. */

@@ -4,6 +4,7 @@ import io.garboard.backup.BackupFile.History;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.time.temporal.ChronoUnit;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -14,11 +15,18 @@ import java.util.regex.Pattern;
  *
  * @param time when that was
  * @param fullTime of the full file
+ * @param timeline of the last restored file
+ * @param index likewise
  */
-public record Proof(Instant time, long revision, Instant fullTime, History history) {
+public record Proof(Instant time, long revision, Instant fullTime, History history, String timeline, long index) {
+    private static final Pattern NAME =
+            Pattern.compile("(" + BackupFile.TIME_FORM + ")_r(\\d{1,18})_proven-from-(" + BackupFile.TIME_FORM + ")_("
+                    + BackupFile.HISTORY_FORM + ")(?:_tl-(" + BackupFile.TIMELINE_FORM + ")_i(\\d{1,18}))?");
 
-    private static final Pattern NAME = Pattern.compile(
-            "(\\d{8}T\\d{6}Z)_r(\\d{1,18})_proven-from-(\\d{8}T\\d{6}Z)_([0-9a-f]{1,16}-\\d{8}T\\d{6}Z)");
+    /** A proof of format 2. */
+    public Proof(Instant time, long revision, Instant fullTime, History history) {
+        this(time, revision, fullTime, history, history.toString(), revision);
+    }
 
     public Proof {
         time = time.truncatedTo(ChronoUnit.SECONDS);
@@ -35,7 +43,9 @@ public record Proof(Instant time, long revision, Instant fullTime, History histo
                     BackupFile.instant(matcher.group(1)),
                     Long.parseLong(matcher.group(2)),
                     BackupFile.instant(matcher.group(3)),
-                    History.parse(matcher.group(4))));
+                    History.parse(matcher.group(4)),
+                    Objects.requireNonNullElse(matcher.group(5), matcher.group(4)),
+                    Long.parseLong(Objects.requireNonNullElse(matcher.group(6), matcher.group(2)))));
         } catch (DateTimeParseException e) {
             return Optional.empty();
         }
@@ -43,7 +53,8 @@ public record Proof(Instant time, long revision, Instant fullTime, History histo
 
     /** Its name in the store. */
     public String name() {
-        return BackupFile.text(time) + "_r" + revision + "_proven-from-" + BackupFile.text(fullTime) + "_" + history;
+        return BackupFile.text(time) + "_r" + revision + "_proven-from-" + BackupFile.text(fullTime) + "_" + history
+                + (timeline.equals(history.toString()) ? "" : "_tl-" + timeline + "_i" + index);
     }
 
     /** Whether it is about what can be restored from this file on. */

@@ -6,10 +6,12 @@ import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.time.temporal.IsoFields;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /**
  * For how long what is kept. What the newest full file and all after it can restore is never superfluous, nor is the
@@ -22,53 +24,80 @@ import java.util.function.Function;
  */
 public record Retention(Duration all, Duration daily, Duration weekly, Duration monthly) {
 
-    /** The names of the files that are not needed any more. */
-    List<String> superfluous(Catalog catalog, Instant now) {
+    /**
+     * The names of the files that the writer of a timeline may delete. It looks only at its own ancestors, and leaves
+     * alone what any other history that nothing descends from needs.
+     */
+    List<String> superfluous(Catalog store, String timeline, Instant now) {
         Instant keepFrom = now.minus(all);
-        // The window begins with the last full file before it. What follows that is told by revisions: changes are
-        // saved
-        // while a full file is on its way, and clocks are what they are.
-        BackupFile first = catalog.files().stream()
-                .filter(file -> file.isFull() && !file.time().isAfter(keepFrom))
-                .reduce((earlier, later) -> later)
-                .orElse(null);
-        Set<BackupFile> kept = new HashSet<>(newestProven(catalog));
+        Ancestry ancestry = store.ancestry(timeline);
+        Ancestry own = store.continued(timeline);
+        Catalog catalog = store.only(ancestry::includes);
+        Set<BackupFile> kept = windows(catalog, timeline, keepFrom);
+        for (BackupHistory head : store.heads()) {
+            kept.addAll(window(head, keepFrom));
+            head.files().stream().filter(file -> !own.includes(file)).forEach(kept::add);
+        }
+        kept.addAll(newestProven(catalog));
         kept.addAll(firsts(catalog, now.minus(daily), LocalDate::toEpochDay));
         kept.addAll(firsts(
                 catalog,
                 now.minus(weekly),
                 day -> 100L * day.get(IsoFields.WEEK_BASED_YEAR) + day.get(IsoFields.WEEK_OF_WEEK_BASED_YEAR)));
         kept.addAll(firsts(catalog, now.minus(monthly), day -> 100L * day.getYear() + day.getMonthValue()));
+        Catalog left = store.only(file -> kept.contains(file) || !ancestry.includes(file));
         List<String> superfluous = new ArrayList<>();
-        for (BackupFile file : catalog.files()) {
-            if (first != null && file.compareTo(first) < 0 && !kept.contains(file)) {
-                superfluous.add(file.name());
-            } else {
-                kept.add(file);
+        catalog.files().stream()
+                .filter(file -> !kept.contains(file))
+                .map(BackupFile::name)
+                .forEach(superfluous::add);
+        for (Proof proof : store.proofs()) {
+            if (ancestry.includes(proof.timeline(), proof.index())
+                    && left.files().stream().noneMatch(proof::isOf)) {
+                superfluous.add(proof.name());
             }
         }
-        for (Proof proof : catalog.proofs()) {
-            if (kept.stream().noneMatch(proof::isOf)) {
-                superfluous.add(proof.name());
+        // Links go last: without them, files that an interrupted run leaves would look like another history.
+        Set<String> stored = left.files().stream().map(BackupFile::timeline).collect(Collectors.toSet());
+        for (TimelineLink link : store.links()) {
+            if (ancestry.includes(link.child())
+                    && link.time().isBefore(keepFrom)
+                    && stored.stream().noneMatch(left.ancestry(link.parent())::includes)) {
+                superfluous.add(link.name());
             }
         }
         return superfluous;
     }
 
-    private static List<BackupFile> newestProven(Catalog catalog) {
-        List<Proof> proofs = catalog.proofs();
-        for (int i = proofs.size() - 1; i >= 0; i--) {
-            Proof proof = proofs.get(i);
-            List<BackupFile> chain = catalog.files().stream()
-                    .filter(proof::isOf)
-                    .findFirst()
-                    .map(full -> catalog.chain(full, proof.revision()))
-                    .orElse(List.of());
-            if (!chain.isEmpty()) {
-                return chain;
+    /** A replaced history expires once a later full backup covers the start of the window. */
+    private static Set<BackupFile> windows(Catalog ancestors, String timeline, Instant keepFrom) {
+        Instant covered = ancestors.files().stream()
+                .filter(file -> file.isFull() && !file.time().isAfter(keepFrom))
+                .map(BackupFile::time)
+                .max(Comparator.naturalOrder())
+                .orElse(Instant.MIN);
+        Set<BackupFile> kept = new HashSet<>(window(ancestors.history(timeline), keepFrom));
+        for (BackupHistory history : ancestors.histories()) {
+            if (!history.last().time().isBefore(covered)) {
+                kept.addAll(window(history, keepFrom));
             }
         }
-        return List.of();
+        return kept;
+    }
+
+    /** From the last full backup before the window on, in log order: clocks can go backwards. */
+    private static List<BackupFile> window(BackupHistory history, Instant keepFrom) {
+        return history.lastFull(full -> !full.time().isAfter(keepFrom))
+                .map(first -> history.only(file -> file.compareTo(first) >= 0))
+                .orElse(history)
+                .files();
+    }
+
+    private static List<BackupFile> newestProven(Catalog catalog) {
+        return catalog.histories().stream()
+                .flatMap(history -> history.newestProof().map(history::chainOf).stream())
+                .findFirst()
+                .orElse(List.of());
     }
 
     /** The first full file of each period since some time. */
@@ -76,6 +105,7 @@ public record Retention(Duration all, Duration daily, Duration weekly, Duration 
         Set<Long> periods = new HashSet<>();
         return catalog.files().stream()
                 .filter(file -> file.isFull() && file.time().isAfter(since))
+                .sorted(Comparator.comparing(BackupFile::time))
                 .filter(file -> periods.add(period.apply(LocalDate.ofInstant(file.time(), ZoneOffset.UTC))))
                 .toList();
     }

@@ -1,27 +1,27 @@
 package io.garboard.backup;
 
+import io.garboard.core.command.BackupLineage;
+import io.garboard.core.command.BackupMark;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.service.BackupService;
 import io.garboard.core.service.ResponseCallback;
 import io.garboard.etcd.rpc.HashKVResponse;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
-import java.util.function.IntSupplier;
 
 /**
  * The member whose state is saved.
  *
- * @param clusterId files of others are left alone
- * @param epoch the oldest epoch of its keyring; 0 if nothing is encrypted
- * @param newHistory a file that is there as long as nothing in the store may be gone on with: the state may come from
- *     an
- *     earlier one than the store has. It is deleted when everything has been saved
+ * @param newHistory a file that was written when the state was created or restored; may be missing
  * @param changes an empty directory for changes that wait for the store
  */
-public record SavedMember(BackupService service, long clusterId, IntSupplier epoch, Path newHistory, Path changes) {
+public record SavedMember(BackupService service, long clusterId, Path newHistory, Path changes) {
 
     /** The revision of the cluster, which the member has reached when this returns. */
     long revision() throws IOException, InterruptedException {
@@ -31,6 +31,25 @@ public record SavedMember(BackupService service, long clusterId, IntSupplier epo
     /** What it hashes to now. */
     HashKVResponse hashKv() throws IOException, InterruptedException {
         return await(service::hashKv);
+    }
+
+    BackupLineage mark(BackupMark mark) throws IOException, InterruptedException {
+        return await(callback -> service.mark(mark, callback));
+    }
+
+    /** Reads the lineage as this member has applied it. Needs no quorum. */
+    BackupLineage lineage() throws IOException, InterruptedException {
+        // No row comes after this revision, so only the small tables are read.
+        try (MemberState state = MemberState.after(service, Long.MAX_VALUE - 1)) {
+            return state.info().lineage();
+        }
+    }
+
+    /** No backup from before this time is of this state. To the second, as times in names are. */
+    Instant created() throws IOException {
+        return Files.exists(newHistory)
+                ? Files.getLastModifiedTime(newHistory).toInstant().truncatedTo(ChronoUnit.SECONDS)
+                : Instant.MIN;
     }
 
     private static <T> T await(Consumer<ResponseCallback<T>> request) throws IOException, InterruptedException {

@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -40,12 +39,11 @@ public final class TestRestore {
         /**
          * Restores.
          *
-         * @param chain see {@link Catalog#chainTo}
          * @param compactRevision for the hash, as if compacted there; not before the first file's
          * @return empty if there is no room to restore it in
          * @throws IOException if it cannot be restored, or its values not be decrypted
          */
-        Optional<Restored> restore(List<BackupFile> chain, long revision, long compactRevision) throws IOException;
+        Optional<Restored> restore(RestorePlan plan, long compactRevision) throws IOException;
 
         /**
          * Unwraps the keyring that came with a backup, and throws that away too.
@@ -70,7 +68,7 @@ public final class TestRestore {
     /** Whether this member has tested anything since it saves: another one's test says nothing of its state. */
     private boolean hasTested;
 
-    private Instant seenFull = Instant.MIN;
+    private long seenFull;
     private @Nullable Expected expected;
     /** Whether the last one differed: then everything has been saved anew since. */
     private boolean differed;
@@ -107,7 +105,10 @@ public final class TestRestore {
 
     void step() throws IOException, InterruptedException {
         Instant now = clock.instant();
-        if (!spool.isRestorable() || config.testEvery().isZero()) {
+        Timeline timeline = spool.timeline();
+        List<BackupFile> chain = timeline == null ? List.of() : timeline.saved().chain();
+        if (timeline == null || chain.isEmpty() || config.testEvery().isZero()) {
+            provenTime = Instant.EPOCH;
             expected = null;
             hasTested = false;
             interval.begin(now);
@@ -115,14 +116,14 @@ public final class TestRestore {
         }
         Expected awaited = expected;
         if (awaited != null) {
-            if (spool.savedRevision() >= awaited.hash().getHashRevision()) {
+            if (BackupHistory.end(chain).revision() >= awaited.hash().getHashRevision()) {
                 expected = null;
-                compare(awaited);
+                compare(timeline, awaited);
             }
-        } else if (!fulls.lastSaved().equals(seenFull) || interval.isOver(min(LOOK_AGAIN, config.testEvery()), now)) {
+        } else if (fulls.lastSaved() != seenFull || interval.isOver(min(LOOK_AGAIN, config.testEvery()), now)) {
             seenFull = fulls.lastSaved();
             interval.begin(now);
-            expected = next(now);
+            expected = next(timeline, now);
         }
     }
 
@@ -131,19 +132,18 @@ public final class TestRestore {
     }
 
     /** Null if there is nothing to be tested now. */
-    private @Nullable Expected next(Instant now) throws IOException, InterruptedException {
-        Catalog catalog = Catalog.read(store).of(member.clusterId());
-        BackupFile full = catalog.lastFull().orElse(null);
+    private @Nullable Expected next(Timeline timeline, Instant now) throws IOException, InterruptedException {
+        BackupHistory history = Catalog.read(store).history(timeline.id());
+        provenTime = history.newestProof().map(Proof::time).orElse(Instant.EPOCH);
+        BackupFile full = history.lastFull(file -> true).orElse(null);
         if (full == null) {
             fail("the store has lost everything that was saved");
             return null;
         }
-        catalog.proofs().stream()
-                .map(Proof::time)
-                .max(Comparator.naturalOrder())
-                .ifPresent(time -> provenTime = time);
         boolean isProven = hasTested
-                && catalog.proofOf(full)
+                && !differed
+                && history.proofOf(full)
+                        .filter(proof -> proof.index() >= full.index())
                         .filter(proof -> proof.time().plus(config.testEvery()).isAfter(now))
                         .isPresent();
         return isProven ? null : new Expected(full, member.hashKv());
@@ -161,46 +161,56 @@ public final class TestRestore {
         differed = true;
     }
 
-    private void compare(Expected wanted) throws IOException {
+    private void compare(Timeline timeline, Expected wanted) throws IOException {
         long revision = wanted.hash().getHashRevision();
-        Catalog catalog = Catalog.read(store).of(member.clusterId());
-        List<BackupFile> chain = catalog.chain(wanted.full(), revision);
-        if (chain.get(chain.size() - 1).revision() < revision) {
-            if (catalog.lastFull().filter(wanted.full()::equals).isPresent()) {
-                fail("what follows revision " + chain.get(chain.size() - 1).revision()
-                        + " is not in the store any more");
-            }
-            // Otherwise there was a gap, which has been reported, and another full file.
-            return;
-        }
+        BackupHistory history =
+                Catalog.read(store).history(timeline.id()).only(file -> !file.isFull() || file.equals(wanted.full()));
+        RestorePlan plan;
         Restored restored;
         try {
-            restored = restorer.restore(chain, revision, wanted.hash().getCompactRevision())
-                    .orElse(null);
+            plan = new RestoreTarget.AtRevision(revision).plan(history);
+            restored =
+                    restorer.restore(plan, wanted.hash().getCompactRevision()).orElse(null);
         } catch (IOException e) {
-            fail("revision " + revision + " cannot be restored from "
-                    + wanted.full().name() + " and what follows it: " + e);
+            // The listing fails if the store is only down. A later full backup gets a test of its own.
+            if (Catalog.read(store)
+                    .history(timeline.id())
+                    .lastFull(full -> full.compareTo(wanted.full()) > 0)
+                    .isEmpty()) {
+                timeline.saved()
+                        .distrust(
+                                e instanceof UnreadableBackupException unreadable ? unreadable.file() : wanted.full());
+                fail("revision " + revision + " cannot be restored from "
+                        + wanted.full().name() + ": " + e.getMessage());
+            }
             return;
         }
         hasTested = true;
         if (restored == null) {
             LOG.warn("backups are not tested: the disk of the data directory has no room to restore one");
         } else if (restored.hashKv() != wanted.hash().getHash()) {
+            timeline.saved().distrust(wanted.full());
             fail("what is restored from " + wanted.full().name()
                     + " and what follows it is not what the member has: revision=" + revision);
         } else {
             differed = false;
+            timeline.saved().trust(plan.chain());
             Proof proof = new Proof(
                     clock.instant(),
                     revision,
                     wanted.full().time(),
-                    wanted.full().history());
+                    wanted.full().history(),
+                    plan.end().timeline(),
+                    plan.end().index());
             try (BackupStore.NewFile file = store.create(proof.name())) {
                 restored.keyring().writeTo(file);
                 file.commit();
             }
             provenTime = proof.time();
-            LOG.info("backup restored as a test, and equal: revision={} files={}", revision, chain.size());
+            LOG.info(
+                    "backup restored as a test, and equal: revision={} files={}",
+                    revision,
+                    plan.chain().size());
         }
     }
 }

@@ -2,18 +2,11 @@
  * Backups as a part of the server: whole states now and then, and between them the changes every few seconds, in a
  * store of files that are written once.
  *
- * <p>Each file is a state in etcd's format ({@code io.garboard.core.backup}), compressed with gzip. Its name tells what
- * it is:
+ * <p>Each file is a state in etcd's format ({@code io.garboard.core.backup}), compressed with gzip. File names are
+ * described in docs/backup-restore.md, and timelines in ADR 0023.
  *
- * <pre>
- * 20261217T093000Z_r1234_full_cdf818194e3a8c32-20261201T120000Z.db.gz        everything up to revision 1234
- * 20261217T093010Z_r1260_after-1234_cdf818194e3a8c32-20261201T120000Z.db.gz  what came after 1234, up to 1260
- * 20261217T093300Z_r1260_proven-from-20261217T093000Z_cdf818194e3a8c32-20261201T120000Z  both were restored, and equal
- * </pre>
- *
- * Times are those of saving, in UTC. The last part is the cluster's id, and when the course of events began that the
- * revision belongs to: it is another one after the cluster was set back. If values are encrypted, {@code _epoch-N}
- * follows. To restore a revision takes the last full file before it, and the chain of changes from there on.
+ * <p>Writing starts at {@link io.garboard.backup.BackupTask}. Reading goes from {@link io.garboard.backup.Catalog}
+ * through {@link io.garboard.backup.RestorePlan} to {@link io.garboard.backup.ChainReader}.
  */
 @NullMarked
 package io.garboard.backup;

@@ -3,12 +3,15 @@ package io.garboard.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.garboard.core.command.EncryptionState;
+import io.garboard.core.command.Reencryption;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -41,7 +44,6 @@ class BackupTaskTest {
 
     private FakeMember member = new FakeMember();
     private Instant now = Instant.parse("2026-12-17T09:30:00Z");
-    private int epoch;
 
     @SuppressWarnings("NullAway.Init")
     private BackupTask task;
@@ -53,7 +55,7 @@ class BackupTaskTest {
 
     private BackupTask otherProcess() throws IOException {
         return new BackupTask(
-                new SavedMember(member, 7, () -> epoch, newHistory(), directory.resolve("changes")),
+                new SavedMember(member, 7, newHistory(), directory.resolve("changes")),
                 store,
                 CONFIG,
                 restorer,
@@ -76,6 +78,7 @@ class BackupTaskTest {
     /** From where to where, in the order of time. */
     private List<String> saved() throws IOException {
         return Catalog.read(store).files().stream()
+                .sorted(Comparator.comparing(BackupFile::time))
                 .map(file -> file.after() + "-" + file.revision())
                 .toList();
     }
@@ -113,16 +116,72 @@ class BackupTaskTest {
     }
 
     @Test
-    void aNewHistoryIsGoneOnWithThoughItsClockIsBehind() throws Exception {
+    void anotherClusterWithTheSameIdAndMoreRevisionsContinuesNothing() throws Exception {
         step(100);
-        Files.createFile(newHistory());
-        now = now.minus(Duration.ofMinutes(10));
+        member = new FakeMember();
         task = otherProcess();
         step(200);
         step(210);
         assertThat(saved()).containsExactly("0-100", "0-200", "200-210");
-        assertThat(Catalog.read(store).lastRevision()).isEqualTo(210);
-        assertThat(newHistory()).doesNotExist();
+        assertThat(Catalog.read(store).heads()).hasSize(2);
+    }
+
+    @Test
+    void stateWithoutARevisionIsSavedBeforeTheMetricSaysSo() throws Exception {
+        step(10);
+        long before = task.savedMillis();
+        member.setUsers("root");
+        store.down = true;
+        assertThatThrownBy(() -> step(10)).hasMessage("the store is down");
+        assertThatThrownBy(() -> step(10)).hasMessage("the store is down");
+        assertThat(task.savedMillis()).isEqualTo(before);
+
+        store.down = false;
+        step(10);
+        step(10);
+        assertThat(saved()).containsExactly("0-10", "10-10");
+        assertThat(task.savedMillis()).isEqualTo(now.toEpochMilli());
+    }
+
+    @Test
+    void aLostFileLowersTheMetricsUntilAFullBackupArrives() throws Exception {
+        step(10);
+        step(20);
+        step(30);
+        store.files.keySet().removeIf(name -> name.contains("_r30_"));
+        now = now.plusSeconds(30);
+        store.meanwhile = () -> store.down = true;
+        assertThatThrownBy(() -> step(30)).hasMessage("the store is down");
+        assertThat(task.savedRevision()).isEqualTo(20);
+        assertThat(task.gaps()).isEqualTo(1);
+
+        store.meanwhile = () -> {};
+        store.down = false;
+        step(30);
+        assertThat(task.savedRevision()).isEqualTo(30);
+    }
+
+    @Test
+    void anIdleClusterShowsThatItIsAliveWhenACopyClaimsToReplaceIt() throws Exception {
+        step(10);
+        BackupHistory own = task.history();
+        String copy = "0".repeat(16);
+        TimelineLink.replacing(own, copy, now).writeTo(store);
+        store.files.put(
+                new BackupFile(now, 10, 0, own.last().history(), copy, 0, 5, BackupFile.Keys.NONE).name(), new byte[0]);
+        now = now.plusSeconds(30);
+        step(10);
+        assertThat(Catalog.read(store).heads())
+                .extracting(BackupHistory::timeline)
+                .containsExactly(own.timeline(), copy);
+    }
+
+    @Test
+    void aRequestFailsWhileTheStoreIsDown() {
+        store.down = true;
+        CompletableFuture<BackupFile> request = task.fulls.request();
+        assertThatThrownBy(() -> step(10)).hasMessage("the store is down");
+        assertThat(request).isCompletedExceptionally();
     }
 
     @Test
@@ -192,7 +251,7 @@ class BackupTaskTest {
         step(10);
         step(50);
         assertThat(saved()).containsExactly("0-10", "10-20", "20-30", "30-40", "40-50");
-        assertThat(Catalog.read(store).lastRevision()).isEqualTo(50);
+        assertThat(task.savedRevision()).isEqualTo(50);
     }
 
     @Test
@@ -201,7 +260,7 @@ class BackupTaskTest {
         CompletableFuture<BackupFile> request = task.fulls.request();
         step(20);
         assertThat(request.get().revision()).isEqualTo(20);
-        assertThat(saved()).containsExactly("0-10", "10-20", "0-20");
+        assertThat(saved()).containsExactly("0-10", "0-20", "10-20");
     }
 
     @Test
@@ -235,6 +294,7 @@ class BackupTaskTest {
         }
         assertThat(task.failedTests()).isEqualTo(2);
         assertThat(Catalog.read(store).proofs()).isEmpty();
+        assertThat(task.savedRevision()).isZero();
         assertThat(saved()).containsExactly("0-10", "0-10");
     }
 
@@ -255,15 +315,29 @@ class BackupTaskTest {
         assertThat(task.unreadableFiles()).isZero();
     }
 
-    /** Every founder of a cluster has the file; the first that leads saves for all of them. */
+    private void storeFormat2(long revision) {
+        store.files.put(new BackupFile(now, revision, 0, new BackupFile.History(7, now), 0).name(), new byte[0]);
+    }
+
     @Test
-    void whatAnotherMemberSavedOfTheSameStateIsGoneOnWith() throws Exception {
-        step(10);
-        Files.setLastModifiedTime(Files.createFile(newHistory()), FileTime.from(now.minus(Duration.ofMinutes(1))));
-        task = otherProcess();
+    void anUpgradeReplacesTheOldHistoryAndContinuesNoneOfIt() throws Exception {
+        storeFormat2(10);
+        member.canMark = false;
         step(20);
-        assertThat(saved()).containsExactly("0-10", "10-20");
-        assertThat(newHistory()).doesNotExist();
+        task = otherProcess();
+        step(30);
+        member.canMark = true;
+        step(40);
+        assertThat(saved()).containsExactly("0-10", "0-20", "0-30", "0-40");
+        assertThat(Catalog.read(store).heads()).containsExactly(task.history());
+    }
+
+    @Test
+    void anEmptiedMemberDoesNotReplaceAHistoryOfFormat2() throws Exception {
+        storeFormat2(10);
+        Files.setLastModifiedTime(Files.createFile(newHistory()), FileTime.from(now.plusSeconds(1)));
+        step(20);
+        assertThat(Catalog.read(store).heads()).hasSize(2);
     }
 
     @Test
@@ -312,19 +386,15 @@ class BackupTaskTest {
         assertThat(task.failedTests()).isEqualTo(2);
     }
 
-    /** Changes from then on cannot be decrypted with the keyring that the full file brings. */
     @Test
-    void nothingCountsAsSavedBetweenARetiredDataKeyAndTheNextFullFile() throws Exception {
+    void aFullBackupFollowsEachReencryption() throws Exception {
         step(10);
-        epoch = 2;
-        store.down = true;
-        assertThatThrownBy(() -> step(20)).hasMessage("the store is down");
-        store.down = false;
-        task.capture.step();
-        task.upload.step();
-        assertThat(task.savedRevision()).isEqualTo(10);
+        member.encryption = EncryptionState.newBuilder()
+                .setReencryption(Reencryption.newBuilder().setNumber(1).setComplete(true))
+                .build();
         step(20);
-        assertThat(task.savedRevision()).isEqualTo(20);
-        assertThat(Catalog.read(store).lastRevision()).isEqualTo(20);
+        step(20);
+        step(20);
+        assertThat(saved()).containsExactly("0-10", "10-20", "0-20");
     }
 }

@@ -1,8 +1,10 @@
 package io.garboard.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.garboard.backup.BackupFile.History;
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -27,7 +29,36 @@ class CatalogTest {
     }
 
     private static Catalog catalog(BackupFile... files) {
-        return new Catalog(List.of(files), List.of());
+        return new Catalog(List.of(files), List.of(), List.of());
+    }
+
+    private static BackupHistory history(Catalog catalog) {
+        return catalog.history(HISTORY.toString());
+    }
+
+    private static RestorePlan plan(Catalog catalog, RestoreTarget target) throws IOException {
+        return RestorePlan.of(catalog, catalog.heads(), target);
+    }
+
+    private static RestoreTarget at(long seconds) {
+        return new RestoreTarget.AtTime(START.plusSeconds(seconds));
+    }
+
+    @Test
+    void namesOfTimelinesAreStable() {
+        String timeline = "0123456789abcdef";
+        BackupFile file =
+                new BackupFile(START, 1260, 1234, HISTORY, timeline, 1300, 1330, new BackupFile.Keys("0a1b2c3d", 2, 1));
+        TimelineLink link = new TimelineLink(START, timeline, false, HISTORY.toString(), 99);
+        Proof proof = new Proof(START, 1260, START, HISTORY, timeline, 1330);
+        assertThat(file.name())
+                .isEqualTo("20261217T093000Z_r1260_after-1234_cdf818194e3a8c32-20261217T093000Z"
+                        + "_tl-0123456789abcdef_i1300-1330_keys-0a1b2c3d-2_epoch-1.db.gz");
+        assertThat(link.name())
+                .isEqualTo("20261217T093000Z_tl-0123456789abcdef_replaces-cdf818194e3a8c32-20261217T093000Z_i99");
+        assertThat(BackupFile.parse(file.name())).contains(file);
+        assertThat(TimelineLink.parse(link.name())).contains(link);
+        assertThat(Proof.parse(proof.name())).contains(proof);
     }
 
     @Test
@@ -51,17 +82,45 @@ class CatalogTest {
 
     /** Two members that both took themselves for the leader have left files that overlap. */
     @Test
-    void aChainHasNoGap() {
+    void aChainHasNoGap() throws IOException {
         Catalog catalog = catalog(
                 FULL, changes(100, 110), changes(100, 130), changes(110, 120), changes(130, 140), changes(150, 160));
-        assertThat(catalog.chainTo(135)).containsExactly(FULL, changes(100, 130), changes(130, 140));
-        assertThat(catalog.chainTo(100)).containsExactly(FULL);
-        assertThat(catalog.chainTo(99)).isEmpty();
-        assertThat(catalog.chainTo(141)).isEmpty();
-        assertThat(catalog.lastRevision()).isEqualTo(140);
-        assertThat(catalog.chainAt(START.plusSeconds(135))).containsExactly(FULL, changes(100, 130));
-        assertThat(catalog.chainAt(START.minusSeconds(1))).isEmpty();
-        assertThat(catalog.chains()).hasSize(1);
+        assertThat(history(catalog).chainTo(135)).startsWith(FULL).endsWith(changes(100, 130), changes(130, 140));
+        assertThat(history(catalog).chainTo(100)).containsExactly(FULL);
+        assertThat(history(catalog).chainTo(99)).isEmpty();
+        assertThat(plan(catalog, at(135)).revision()).isEqualTo(130);
+        assertThatThrownBy(() -> plan(catalog, at(-1))).hasMessageContaining("nothing in the store");
+        for (RestoreTarget beyond :
+                List.of(new RestoreTarget.Newest(), new RestoreTarget.AtRevision(141), at(155), at(170))) {
+            assertThatThrownBy(() -> plan(catalog, beyond))
+                    .hasMessageContainingAll(
+                            "gap", changes(130, 140).name(), changes(150, 160).name(), "--to-revision 140");
+        }
+    }
+
+    @Test
+    void aProofShowsThatTheNewestFilesAreMissing() {
+        Catalog catalog = new Catalog(List.of(FULL), List.of(new Proof(START, 120, START, HISTORY)), List.of());
+        assertThatThrownBy(() -> plan(catalog, new RestoreTarget.Newest()))
+                .hasMessageContainingAll("gap", "--to-revision 100");
+    }
+
+    @Test
+    void aTimeBetweenTwoFullBackupsGivesTheEarlierWithAWarning() throws IOException {
+        RestorePlan plan = plan(catalog(FULL, full(500)), at(300));
+        assertThat(plan.chain()).containsExactly(FULL);
+        assertThat(plan.warnings()).singleElement().asString().contains("no change files", "revision 500");
+    }
+
+    @Test
+    void anUnreadableFileIsAvoidedOrNamed() throws IOException {
+        RestorePlan plan =
+                plan(catalog(FULL, changes(100, 120), full(120), changes(120, 130)), new RestoreTarget.Newest());
+        assertThat(plan.avoiding(new UnreadableBackupException(full(120), "it is truncated"))
+                        .chain())
+                .containsExactly(FULL, changes(100, 120), changes(120, 130));
+        assertThatThrownBy(() -> plan.avoiding(new UnreadableBackupException(changes(120, 130), "it is truncated")))
+                .hasMessageContainingAll(changes(120, 130).name(), "truncated", "--to-revision 120");
     }
 
     /** It takes its time to bring everything into the store, and changes are saved meanwhile. */
@@ -69,30 +128,46 @@ class CatalogTest {
     void changesGoWithEveryFullFileThatTheyFollow() {
         BackupFile second = full(125);
         Catalog catalog = catalog(FULL, changes(100, 120), changes(120, 130), changes(130, 140), second);
-        assertThat(catalog.chainTo(122)).containsExactly(FULL, changes(100, 120), changes(120, 130));
-        assertThat(catalog.newestChain()).containsExactly(second, changes(120, 130), changes(130, 140));
-        assertThat(catalog.chains()).hasSize(1);
+        assertThat(history(catalog).chainTo(122)).containsExactly(FULL, changes(100, 120), changes(120, 130));
+        assertThat(history(catalog).newestChain()).containsExactly(second, changes(120, 130), changes(130, 140));
+        assertThat(history(catalog).chains()).hasSize(1);
     }
 
-    /** What is encrypted with a data key that is gone since cannot be read with a keyring that came later. */
     @Test
     void changesDoNotFollowFilesOfAnotherKeyring() {
-        BackupFile changes = new BackupFile(START.plusSeconds(10), 110, 100, HISTORY, 2);
-        assertThat(catalog(FULL, changes).lastRevision()).isEqualTo(100);
+        String timeline = "0".repeat(16);
+        Catalog catalog = catalog(
+                new BackupFile(START, 100, 0, HISTORY, timeline, 0, 5, new BackupFile.Keys("aa", 1, 1)),
+                new BackupFile(START, 110, 100, HISTORY, timeline, 5, 9, new BackupFile.Keys("bb", 2, 1)));
+        assertThatThrownBy(() -> plan(catalog, new RestoreTarget.Newest()))
+                .hasMessageContainingAll("new keyring", "--to-revision 100");
+    }
+
+    @Test
+    void aLaterHistoryOfFormat2ReplacesOneThatItStartsBeyond() throws IOException {
+        BackupFile bumped =
+                new BackupFile(START.plusSeconds(500), 1100, 0, new History(CLUSTER, START.plusSeconds(500)), 0);
+        assertThat(plan(catalog(FULL, bumped), new RestoreTarget.Newest()).chain())
+                .containsExactly(bumped);
+        assertThat(plan(catalog(FULL, bumped), at(300)).chain()).containsExactly(FULL);
     }
 
     /** A cluster was restored at revision 120, and went on from there: its revisions are others of the same numbers. */
     @Test
-    void historiesDoNotMix() {
+    void historiesDoNotMix() throws IOException {
         History later = new History(CLUSTER, START.plusSeconds(500));
         BackupFile again = new BackupFile(START.plusSeconds(500), 120, 0, later, 0);
         BackupFile changesAgain = new BackupFile(START.plusSeconds(600), 150, 120, later, 0);
         Catalog catalog = catalog(FULL, changes(100, 125), changes(125, 200), again, changesAgain);
-        assertThat(catalog.lastRevision()).isEqualTo(150);
-        assertThat(catalog.chainTo(140)).containsExactly(again, changesAgain);
-        assertThat(catalog.chainTo(180)).containsExactly(FULL, changes(100, 125), changes(125, 200));
-        assertThat(catalog.chainAt(START.plusSeconds(300))).hasSize(3);
-        assertThat(catalog.chains()).hasSize(2);
+        for (RestoreTarget inBoth : List.of(new RestoreTarget.Newest(), new RestoreTarget.AtRevision(140))) {
+            assertThatThrownBy(() -> plan(catalog, inBoth))
+                    .hasMessageContainingAll("--timeline", HISTORY.toString(), later.toString());
+            Catalog linked = catalog.with(TimelineLink.replacing(history(catalog), later.toString(), START));
+            assertThat(plan(linked, inBoth).chain()).containsExactly(again, changesAgain);
+        }
+        assertThat(plan(catalog, new RestoreTarget.AtRevision(180)).chain())
+                .containsExactly(FULL, changes(100, 125), changes(125, 200));
+        assertThat(plan(catalog, at(300)).chain()).hasSize(3);
         assertThat(catalog.of(1).files()).isEmpty();
     }
 
@@ -118,29 +193,32 @@ class CatalogTest {
                 }
                 revision = next;
             }
-            Catalog all = new Catalog(files, proofs);
+            Catalog all = new Catalog(files, proofs, List.of());
             Duration window = Duration.ofDays(2);
             Retention retention = new Retention(window, Duration.ofDays(5), Duration.ofDays(14), Duration.ofDays(60));
             Instant now = START.plusSeconds(revision + random.nextInt(1_000_000));
-            List<String> superfluous = retention.superfluous(all, now);
+            List<String> superfluous = retention.superfluous(all, HISTORY.toString(), now);
             Catalog left = new Catalog(
                     files.stream()
                             .filter(file -> !superfluous.contains(file.name()))
                             .toList(),
                     proofs.stream()
                             .filter(proof -> !superfluous.contains(proof.name()))
-                            .toList());
-            assertThat(left.lastRevision()).as("seed %s", seed).isEqualTo(all.lastRevision());
+                            .toList(),
+                    List.of());
+            assertThat(history(left).newestChain())
+                    .as("seed %s", seed)
+                    .isEqualTo(history(all).newestChain());
             for (BackupFile file : files) {
                 if (START.plusSeconds(file.revision()).isAfter(now.minus(window).plusSeconds(10_000))) {
-                    assertThat(left.chainTo(file.revision()))
+                    assertThat(history(left).chainTo(file.revision()))
                             .as("seed %s, %s", seed, file)
-                            .isEqualTo(all.chainTo(file.revision()));
+                            .isEqualTo(history(all).chainTo(file.revision()));
                 }
             }
             if (!proofs.isEmpty()) {
                 long proven = proofs.get(proofs.size() - 1).revision();
-                assertThat(left.chainTo(proven)).as("seed %s", seed).isNotEmpty();
+                assertThat(history(left).chainTo(proven)).as("seed %s", seed).isNotEmpty();
                 assertThat(left.proofs()).as("seed %s", seed).contains(proofs.get(proofs.size() - 1));
             }
         }
@@ -153,14 +231,15 @@ class CatalogTest {
         for (int day = 0; day < 365; day++) {
             files.add(new BackupFile(START.plus(Duration.ofDays(day)), day + 1, 0, HISTORY, 0));
         }
-        Catalog all = new Catalog(files, List.of());
+        Catalog all = new Catalog(files, List.of(), List.of());
         Instant now = START.plus(Duration.ofDays(365));
         Retention retention =
                 new Retention(Duration.ofDays(7), Duration.ofDays(30), Duration.ofDays(90), Duration.ofDays(365));
-        List<String> superfluous = retention.superfluous(all, now);
+        List<String> superfluous = retention.superfluous(all, HISTORY.toString(), now);
         // 30 days, 8 or 9 weeks before them, and 9 or 10 months before those.
         assertThat(files.size() - superfluous.size()).isBetween(46, 50);
-        assertThat(new Retention(Duration.ofDays(7), Duration.ZERO, Duration.ZERO, Duration.ZERO).superfluous(all, now))
+        assertThat(new Retention(Duration.ofDays(7), Duration.ZERO, Duration.ZERO, Duration.ZERO)
+                        .superfluous(all, HISTORY.toString(), now))
                 .hasSize(365 - 7);
     }
 }

@@ -3,9 +3,14 @@ package io.garboard.backup;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
+import io.garboard.core.backup.LineageStore;
+import io.garboard.core.command.BackupLineage;
+import io.garboard.core.command.BackupMark;
+import io.garboard.core.command.EncryptionState;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.service.BackupService;
 import io.garboard.core.service.ResponseCallback;
+import io.garboard.core.service.SnapshotInfo;
 import io.garboard.core.service.SnapshotStream;
 import io.garboard.etcd.rpc.HashKVResponse;
 import io.garboard.etcd.rpc.SnapshotResponse;
@@ -26,6 +31,32 @@ final class FakeMember implements BackupService {
     long compacted;
     /** What it says of itself is not what it gives out. */
     boolean lies;
+
+    boolean canMark = true;
+    EncryptionState encryption = EncryptionState.getDefaultInstance();
+    private BackupLineage lineage = BackupLineage.getDefaultInstance();
+
+    /** Log entries that made no revision. */
+    private long otherEntries;
+
+    private String users = "";
+
+    void setUsers(String changed) {
+        users = changed;
+        otherEntries++;
+    }
+
+    @Override
+    public boolean canMark() {
+        return canMark;
+    }
+
+    @Override
+    public void mark(BackupMark mark, ResponseCallback<BackupLineage> callback) {
+        otherEntries++;
+        lineage = LineageStore.apply(lineage, mark);
+        callback.succeed(lineage);
+    }
 
     /** Changes until this revision. */
     void reach(long revision, String what) {
@@ -50,7 +81,12 @@ final class FakeMember implements BackupService {
 
     @Override
     public SnapshotStream changesAfter(long after, Runnable onReady) {
-        return new OnePiece(lines, after, after > 0 && after < compacted ? EtcdError.COMPACTED : null);
+        return new OnePiece(
+                new SnapshotInfo(
+                        revision() + otherEntries, ByteString.copyFromUtf8("users " + users), encryption, lineage),
+                lines,
+                Math.min(after, revision()),
+                after > 0 && after < compacted ? EtcdError.COMPACTED : null);
     }
 
     @Override
@@ -83,10 +119,12 @@ final class FakeMember implements BackupService {
 
         private final long revision;
         private final byte[] text;
+        private final SnapshotInfo info;
         private final @Nullable EtcdError failure;
         private boolean complete;
 
-        OnePiece(List<String> lines, long after, @Nullable EtcdError failure) {
+        OnePiece(SnapshotInfo info, List<String> lines, long after, @Nullable EtcdError failure) {
+            this.info = info;
             this.revision = lines.size();
             this.text =
                     String.join("\n", lines.subList((int) after, lines.size())).getBytes(UTF_8);
@@ -107,6 +145,11 @@ final class FakeMember implements BackupService {
         @Override
         public long revision() {
             return revision;
+        }
+
+        @Override
+        public SnapshotInfo info() {
+            return info;
         }
 
         @Override

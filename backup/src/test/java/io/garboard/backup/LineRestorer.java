@@ -2,7 +2,6 @@ package io.garboard.backup;
 
 import com.google.protobuf.ByteString;
 import java.io.IOException;
-import java.util.List;
 import java.util.Optional;
 
 /** Restores what a {@link FakeMember} gave out. */
@@ -17,10 +16,10 @@ final class LineRestorer implements TestRestore.Restorer {
     }
 
     @Override
-    public Optional<TestRestore.Restored> restore(List<BackupFile> chain, long revision, long compactRevision)
-            throws IOException {
+    public Optional<TestRestore.Restored> restore(RestorePlan plan, long compactRevision) throws IOException {
         return Optional.of(new TestRestore.Restored(
-                FakeMember.restore(store, chain, revision).hashCode(), ByteString.copyFrom(new byte[] {1})));
+                FakeMember.restore(store, plan.chain(), plan.revision()).hashCode(),
+                ByteString.copyFrom(new byte[] {1})));
     }
 
     @Override

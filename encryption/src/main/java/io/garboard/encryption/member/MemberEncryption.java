@@ -44,12 +44,12 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
     private final EncryptionMetrics metrics = new EncryptionMetrics();
     private final ThreadLocal<EncodedKeyValue> rowViews = ThreadLocal.withInitial(EncodedKeyValue::new);
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(MemberEncryption::daemon);
-    private final @Nullable EncryptionController controller;
+    final @Nullable EncryptionController controller;
     private final @Nullable KeyringAdminService keyringAdmin;
     private ByteString keyring = ByteString.EMPTY;
     private volatile @Nullable EncryptionRules current;
 
-    private MemberEncryption(
+    MemberEncryption(
             EncryptionService core, @Nullable EncryptionSettings settings, @Nullable KeyringUnwrapper unwrapper) {
         this.core = core;
         this.unwrapper = unwrapper;

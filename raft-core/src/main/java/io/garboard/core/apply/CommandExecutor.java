@@ -6,6 +6,7 @@ import io.garboard.core.alarm.AlarmStore;
 import io.garboard.core.auth.AuthInfo;
 import io.garboard.core.auth.AuthStore;
 import io.garboard.core.auth.CallerRights;
+import io.garboard.core.backup.LineageStore;
 import io.garboard.core.command.ClusterVersion;
 import io.garboard.core.command.Command;
 import io.garboard.core.command.MemberAttributes;
@@ -14,6 +15,7 @@ import io.garboard.core.error.EtcdError;
 import io.garboard.core.lease.Lessor;
 import io.garboard.core.membership.ClusterMember;
 import io.garboard.core.membership.ClusterMembership;
+import io.garboard.core.membership.CommandFormat;
 import io.garboard.core.mvcc.AnswerBudget;
 import io.garboard.core.mvcc.MvccStore;
 import io.garboard.core.mvcc.Result;
@@ -52,6 +54,7 @@ final class CommandExecutor {
     private final Headers headers;
     private final EncryptionStore encryption;
     private final AuthStore auth;
+    private final LineageStore lineage;
     /** Of the log entry that the commands belong to. */
     private long index;
 
@@ -64,6 +67,7 @@ final class CommandExecutor {
         this.headers = headers;
         this.encryption = parts.encryption();
         this.auth = parts.auth();
+        this.lineage = new LineageStore(parts.storage());
     }
 
     /** The commands from now on are this entry's. */
@@ -105,6 +109,10 @@ final class CommandExecutor {
             case MEMBER_ATTRIBUTES -> attributes(command.getMemberAttributes());
             case CLUSTER_VERSION -> {
                 ClusterVersion agreed = command.getClusterVersion();
+                if (members.commandFormat() < CommandFormat.THIRD && agreed.getCommandFormat() >= CommandFormat.THIRD) {
+                    // This log holds no mark yet, so any lineage came with a restore, possibly by an older release.
+                    lineage.markRestored();
+                }
                 members.agree(agreed.getVersion(), agreed.getCommandFormat());
                 yield Result.of(header());
             }
@@ -122,6 +130,7 @@ final class CommandExecutor {
                 EtcdError error = auth.apply(command.getAuthToken(), index);
                 yield error == null ? Result.of(Int64Value.of(index)) : Result.failed(error);
             }
+            case BACKUP_MARK -> Result.of(lineage.apply(command.getBackupMark()));
             case BODY_NOT_SET ->
                 throw new IllegalStateException(
                         "the log holds a command that this version does not know: start the version that wrote it");
@@ -149,6 +158,7 @@ final class CommandExecutor {
                     ENCRYPTION_CHANGE,
                     AUTH_CHANGE,
                     AUTH_TOKEN,
+                    BACKUP_MARK,
                     BODY_NOT_SET -> null;
         };
     }
@@ -173,6 +183,7 @@ final class CommandExecutor {
                     REWRITE_ROWS,
                     AUTH_CHANGE,
                     AUTH_TOKEN,
+                    BACKUP_MARK,
                     BODY_NOT_SET -> null;
         };
     }

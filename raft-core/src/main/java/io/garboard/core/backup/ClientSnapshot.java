@@ -6,6 +6,7 @@ import io.garboard.bolt.BoltWriter;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.mvcc.LoadedKeySpace;
 import io.garboard.core.node.FaultHandler;
+import io.garboard.core.service.SnapshotInfo;
 import io.garboard.core.service.SnapshotStream;
 import io.garboard.core.storage.BufferedStorage;
 import io.garboard.core.storage.EngineView;
@@ -92,6 +93,7 @@ final class ClientSnapshot implements SnapshotStream {
     private boolean closed;
     private @Nullable EtcdError failure;
     private long revision;
+    private @Nullable SnapshotInfo info;
 
     ClientSnapshot(
             BufferedStorage storage,
@@ -132,6 +134,11 @@ final class ClientSnapshot implements SnapshotStream {
     @Override
     public synchronized long revision() {
         return revision;
+    }
+
+    @Override
+    public synchronized @Nullable SnapshotInfo info() {
+        return info;
     }
 
     @Override
@@ -326,9 +333,11 @@ final class ClientSnapshot implements SnapshotStream {
     }
 
     /** The first page can be written: how many there are is known now. */
-    private void beginPages(Reading measured, long pages) throws IOException {
+    private void beginPages(Reading measured, long pages) throws StorageException, IOException {
         leftBytes = pages * BoltWriter.PAGE_BYTES;
+        SnapshotInfo read = SnapshotInfoReader.read(measured.view);
         synchronized (this) {
+            info = read;
             // The newest rows may be deletions that a compaction took.
             revision = Math.max(measured.rows.lastRevision(), compactRevision);
         }

@@ -3,6 +3,8 @@ package io.garboard.core.backup;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import com.google.protobuf.ByteString;
+import io.garboard.core.command.BackupLineage;
+import io.garboard.core.command.BackupTimeline;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.encryption.EncryptionStore;
 import io.garboard.core.mvcc.LoadedKeySpace;
@@ -13,12 +15,13 @@ import io.garboard.core.storage.EngineLoader;
 import io.garboard.core.storage.EngineLoader.EngineFailure;
 import io.garboard.core.storage.Tables;
 import io.garboard.spi.storage.ReadView;
+import io.garboard.spi.storage.RowCursor;
 import io.garboard.spi.storage.StateMachineStorage;
 import io.garboard.spi.storage.StorageException;
 import io.garboard.spi.storage.Table;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.LinkedHashMap;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -30,15 +33,22 @@ import org.jspecify.annotations.Nullable;
 /**
  * Makes one state out of a saved one and the changes after it, up to any revision.
  *
- * <p>Rows of table key are the changes themselves, and are put in one after the other. All other tables are as of the
- * last part that does not go beyond the wanted revision, but for leases that the next part has: a key may be attached
- * to one, and would stay for good without it.
+ * <p>Rows of table key are the changes themselves, and are put in one after the other. {@link UnversionedRows}
+ * chooses the rows of all other tables.
  *
  * <p>Confined to one thread.
  */
 public final class Restore {
 
     private static final byte[] SCHEDULED_COMPACTION = "scheduledCompactRev".getBytes(US_ASCII);
+    static final String FINISHED_COMPACTION = "finishedCompactRev";
+
+    /** The tables that are restored as a whole. A new cluster has its own members. */
+    static final List<Table> UNVERSIONED_TABLES = Tables.ALL.stream()
+            .filter(table ->
+                    !List.of(Tables.KEY, Tables.MEMBERS, Tables.MEMBERS_REMOVED).contains(table))
+            .toList();
+
     /** What a new cluster has anew. */
     private static final Set<String> LEFT_OUT = Set.of("consistent_index", "term", "confState", "storageVersion");
 
@@ -62,9 +72,29 @@ public final class Restore {
         RowDecryptor of(EncryptionState state) throws IOException;
     }
 
+    /** Reconciles the parts' encryption states: re-encryption rewrites rows in place, which no later part contains. */
+    @FunctionalInterface
+    public interface EncryptionMerge {
+        /**
+         * Returns a state under which the rows of all parts are readable.
+         *
+         * @param states two or more, oldest first
+         * @param revision the last restored revision
+         * @throws IOException if there is no such state
+         */
+        EncryptionState merge(List<EncryptionState> states, long revision) throws IOException;
+    }
+
     private final List<Part> parts;
     private final long toRevision;
+    private final EncryptionMerge merge;
+    private final List<BackupTimeline> replaced;
+    private final List<EncryptionState> encryption = new ArrayList<>();
+    private final List<String> warnings = new ArrayList<>();
     private long lastRevision;
+
+    /** Of the first part: later compactions have not deleted its rows, so they must run again. */
+    private ByteString finishedCompaction = ByteString.EMPTY;
 
     /**
      * A restore of these.
@@ -75,8 +105,29 @@ public final class Restore {
      * @param toRevision at most up to there; not before the first part's
      */
     public Restore(List<Part> parts, long toRevision) {
+        this(parts, toRevision, Restore::refuseMerge, List.of());
+    }
+
+    /**
+     * The same for parts between which encryption may have changed.
+     *
+     * @param replaced backup timelines whose place the restored state takes, besides those in its lineage
+     */
+    public Restore(List<Part> parts, long toRevision, EncryptionMerge merge, List<BackupTimeline> replaced) {
         this.parts = List.copyOf(parts);
         this.toRevision = toRevision;
+        this.merge = merge;
+        this.replaced = List.copyOf(replaced);
+    }
+
+    private static EncryptionState refuseMerge(List<EncryptionState> states, long revision) throws IOException {
+        throw new IOException("encryption changed " + (states.size() - 1) + " times up to revision " + revision
+                + ": use garboard backup restore");
+    }
+
+    /** Where the result may differ from the original. Known once {@link #into} has returned. */
+    public List<String> warnings() {
+        return List.copyOf(warnings);
     }
 
     /**
@@ -97,7 +148,8 @@ public final class Restore {
         try {
             fill(loader, leftBytes);
             if (bumpRevisions > 0) {
-                bump(loader, lastRevision + bumpRevisions);
+                // The target's own row is gone if it was a deletion that a compaction took.
+                bump(loader, (toRevision == Long.MAX_VALUE ? lastRevision : toRevision) + bumpRevisions);
             }
             loader.finish();
             return lastRevision;
@@ -122,12 +174,17 @@ public final class Restore {
         EncryptionStore encryption = new EncryptionStore();
         try (ReadView view = engine.openReadView()) {
             encryption.load(view);
-            return LoadedKeySpace.hash(
-                            view,
-                            compactRevision,
-                            revision,
-                            decryption.of(encryption.state()),
-                            LatestRows.of(view, work))
+            RowDecryptor decryptor = decryption.of(encryption.state());
+            // The hash skips old rows, some of which clients can still read.
+            try (RowCursor rows =
+                    view.scan(Tables.KEY, new byte[0], Revision.key(Math.max(0, compactRevision) + 1, 0))) {
+                while (rows.next()) {
+                    if (!Revision.isTombstone(rows.key())) {
+                        var unused = decryptor.plain(rows.value());
+                    }
+                }
+            }
+            return LoadedKeySpace.hash(view, compactRevision, revision, decryptor, LatestRows.of(view, work))
                     .hash();
         } catch (UnreadableRowException e) {
             throw new IOException(e.getMessage(), e);
@@ -146,6 +203,7 @@ public final class Restore {
         try {
             for (Part part : parts) {
                 next = part.open();
+                noteMeta(next);
                 if (!putChanges(loader, next, leftBytes)) {
                     break;
                 }
@@ -156,16 +214,7 @@ public final class Restore {
             if (whole == null) {
                 throw new IOException("what was saved first goes beyond revision " + toRevision);
             }
-            for (Table table : Tables.ALL) {
-                if (!table.equals(Tables.KEY)
-                        && !table.equals(Tables.MEMBERS)
-                        && !table.equals(Tables.MEMBERS_REMOVED)) {
-                    for (Map.Entry<ByteString, byte[]> row :
-                            rows(table, whole, next).entrySet()) {
-                        loader.put(table, row.getKey().toByteArray(), row.getValue());
-                    }
-                }
-            }
+            putUnversioned(loader, whole, next == null ? whole : next);
         } finally {
             close(whole);
             close(next);
@@ -197,25 +246,50 @@ public final class Restore {
         return isWhole[0];
     }
 
-    /** Of a small table, as of the part {@code whole}; {@code next} is the one that goes beyond the revision. */
-    private static Map<ByteString, byte[]> rows(Table table, SavedState whole, @Nullable SavedState next)
-            throws IOException {
-        Map<ByteString, byte[]> rows = new LinkedHashMap<>();
-        whole.database().read(table.name(), (key, value) -> {
-            if (!table.equals(Tables.META) || !LEFT_OUT.contains(new String(key, US_ASCII))) {
-                rows.put(ByteString.copyFrom(key), SavedState.bytes(value));
-            }
-        });
-        if (next != null) {
-            next.database().read(table.name(), (key, value) -> {
-                if (table.equals(Tables.LEASE)) {
-                    rows.putIfAbsent(ByteString.copyFrom(key), SavedState.bytes(value));
-                } else if (table.equals(Tables.META) && new String(key, US_ASCII).equals(EncryptionStore.ROW_KEY)) {
-                    // Its rows may be encrypted with a key that came with it.
-                    rows.put(ByteString.copyFrom(key), SavedState.bytes(value));
-                }
-            });
+    private void noteMeta(SavedState part) throws IOException {
+        EncryptionState state = part.encryption();
+        if (encryption.isEmpty()) {
+            finishedCompaction = ByteString.copyFrom(part.meta(FINISHED_COMPACTION));
         }
-        return rows;
+        if (encryption.isEmpty() || !encryption.get(encryption.size() - 1).equals(state)) {
+            encryption.add(state);
+        }
+    }
+
+    private void putUnversioned(EngineLoader loader, SavedState before, SavedState after) throws IOException {
+        UnversionedRows unversioned = new UnversionedRows(before, after, toRevision);
+        unversioned.warning().ifPresent(warnings::add);
+        for (Table table : UNVERSIONED_TABLES) {
+            Map<ByteString, ByteString> rows = unversioned.of(table);
+            if (table.equals(Tables.META)) {
+                BackupLineage lineage =
+                        before.lineage().toBuilder().addAllTimelines(replaced).build();
+                rows.keySet().removeIf(key -> LEFT_OUT.contains(key.toStringUtf8()));
+                replace(rows, FINISHED_COMPACTION, finishedCompaction);
+                replace(rows, EncryptionStore.ROW_KEY, restoredEncryption().toByteString());
+                replace(
+                        rows,
+                        LineageStore.ROW_KEY,
+                        LineageStore.restored(lineage).toByteString());
+            }
+            for (Map.Entry<ByteString, ByteString> row : rows.entrySet()) {
+                loader.put(table, row.getKey().toByteArray(), row.getValue().toByteArray());
+            }
+        }
+    }
+
+    private static void replace(Map<ByteString, ByteString> meta, String key, ByteString value) {
+        meta.compute(ByteString.copyFromUtf8(key), (unused, old) -> value.isEmpty() ? null : value);
+    }
+
+    /** The encryption state of the result. Known once {@link #into} has returned. */
+    public EncryptionState restoredEncryption() throws IOException {
+        EncryptionState.Builder state =
+                (encryption.size() == 1 ? encryption.get(0) : merge.merge(encryption, lastRevision)).toBuilder();
+        if (state.hasReencryption()) {
+            // An index of the old log would delay key retirement until the new log is as long.
+            state.getReencryptionBuilder().clearCompleteIndex();
+        }
+        return state.build();
     }
 }

@@ -2,8 +2,10 @@ package io.garboard.core.backup;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import com.google.protobuf.ByteString;
 import io.garboard.bolt.BoltFile;
 import io.garboard.bolt.BoltWriter;
+import io.garboard.core.command.BackupLineage;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.encryption.EncryptionStore;
 import io.garboard.core.mvcc.KeyValueRow;
@@ -11,6 +13,7 @@ import io.garboard.core.mvcc.Revision;
 import io.garboard.core.storage.Tables;
 import io.garboard.spi.storage.StateMachineStorage;
 import io.garboard.spi.storage.StorageException;
+import io.garboard.spi.storage.Table;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -21,7 +24,9 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.MessageDigest;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.LongConsumer;
 import java.util.zip.CRC32C;
 
@@ -149,13 +154,32 @@ public final class SavedState implements Closeable {
 
     /** The state of encryption that the rows belong to; empty if an etcd has saved them, or nothing is encrypted. */
     public EncryptionState encryption() throws IOException {
-        EncryptionState[] found = {EncryptionState.getDefaultInstance()};
-        database.read(Tables.META.name(), (key, value) -> {
-            if (new String(key, US_ASCII).equals(EncryptionStore.ROW_KEY)) {
-                found[0] = EncryptionState.parseFrom(bytes(value));
-            }
-        });
-        return found[0];
+        return EncryptionState.parseFrom(meta(EncryptionStore.ROW_KEY));
+    }
+
+    /** The backups that the state descends from. */
+    public BackupLineage lineage() throws IOException {
+        return BackupLineage.parseFrom(meta(LineageStore.ROW_KEY));
+    }
+
+    /** The index of the last log entry that the state includes; 0 if unknown. */
+    public long appliedIndex() throws IOException {
+        byte[] row = meta("consistent_index");
+        return row.length == Long.BYTES ? ByteBuffer.wrap(row).getLong() : 0;
+    }
+
+    /** A row of the meta table; empty if there is none. */
+    byte[] meta(String name) throws IOException {
+        return rows(Tables.META)
+                .getOrDefault(ByteString.copyFromUtf8(name), ByteString.EMPTY)
+                .toByteArray();
+    }
+
+    /** All rows of a small table, in key order. */
+    Map<ByteString, ByteString> rows(Table table) throws IOException {
+        Map<ByteString, ByteString> rows = new TreeMap<>(ByteString.unsignedLexicographicalComparator());
+        database.read(table.name(), (key, value) -> rows.put(ByteString.copyFrom(key), ByteString.copyFrom(value)));
+        return rows;
     }
 
     /** Makes another row of one of table key. */

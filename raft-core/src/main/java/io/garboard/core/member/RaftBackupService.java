@@ -1,11 +1,16 @@
 package io.garboard.core.member;
 
 import io.garboard.core.backup.ClientSnapshots;
+import io.garboard.core.command.BackupLineage;
+import io.garboard.core.command.BackupMark;
+import io.garboard.core.command.Command;
 import io.garboard.core.membership.ClusterMember;
+import io.garboard.core.membership.CommandFormat;
 import io.garboard.core.node.Node;
 import io.garboard.core.node.NodeStatus;
 import io.garboard.core.raft.MemberProgress;
 import io.garboard.core.service.BackupService;
+import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
 import io.garboard.core.service.SnapshotStream;
 import io.garboard.etcd.rpc.HashKVResponse;
@@ -43,6 +48,19 @@ final class RaftBackupService implements BackupService {
                 && (name.isEmpty()
                         || status.progress().stream()
                                 .noneMatch(other -> keepsUp(other) && isCalled(other.memberId(), name)));
+    }
+
+    @Override
+    public boolean canMark() {
+        return state.members().commandFormat() >= CommandFormat.THIRD;
+    }
+
+    @Override
+    public void mark(BackupMark mark, ResponseCallback<BackupLineage> callback) {
+        proposals.proposeForNobody(
+                RequestContext.INTERNAL,
+                Command.newBuilder().setBackupMark(mark).build(),
+                callback);
     }
 
     private static boolean keepsUp(MemberProgress member) {

@@ -22,10 +22,16 @@ public record CommandFormat(int known, ToIntFunction<MessageLite> neededBy) {
     /** With users and roles, and with downgrades. */
     private static final int SECOND = 2;
 
+    /** With backup marks. */
+    public static final int THIRD = 3;
+
     /** This release's. */
-    public static final CommandFormat CURRENT = new CommandFormat(SECOND, CommandFormat::formatOf);
+    public static final CommandFormat CURRENT = new CommandFormat(THIRD, CommandFormat::formatOf);
 
     private static int formatOf(MessageLite entry) {
+        if (entry instanceof Command command && command.hasBackupMark()) {
+            return THIRD;
+        }
         boolean isNew = entry instanceof Command command
                 && (command.hasAuthChange()
                         || command.hasAuthToken()

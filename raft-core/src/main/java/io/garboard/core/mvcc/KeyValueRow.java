@@ -182,7 +182,7 @@ public final class KeyValueRow {
         return version;
     }
 
-    long leaseId() {
+    public long leaseId() {
         return leaseId;
     }
 

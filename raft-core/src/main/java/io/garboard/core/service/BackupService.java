@@ -1,5 +1,7 @@
 package io.garboard.core.service;
 
+import io.garboard.core.command.BackupLineage;
+import io.garboard.core.command.BackupMark;
 import io.garboard.etcd.rpc.HashKVResponse;
 
 /** What a backup of this member needs. Any thread; no method blocks. */
@@ -17,6 +19,12 @@ public interface BackupService {
      * @param name empty for the leader
      */
     boolean isChosen(String name);
+
+    /** Whether all members run a release that knows {@link #mark}. */
+    boolean canMark();
+
+    /** Replicates a mark. It took effect if its timeline is the last of the returned lineage. */
+    void mark(BackupMark mark, ResponseCallback<BackupLineage> callback);
 
     /**
      * The state as of now, in etcd's file format, with only those rows of the key space that came after a revision;

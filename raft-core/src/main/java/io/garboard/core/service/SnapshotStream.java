@@ -45,6 +45,11 @@ public interface SnapshotStream {
     /** The last revision that is in it. Known once there was something to poll. */
     long revision();
 
+    /** Known once there was something to poll; null before, and if the snapshot is not of a member in this process. */
+    default @Nullable SnapshotInfo info() {
+        return null;
+    }
+
     /** Whether the last piece has been taken. */
     boolean isComplete();
 

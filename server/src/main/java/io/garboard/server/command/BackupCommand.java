@@ -2,9 +2,15 @@ package io.garboard.server.command;
 
 import io.garboard.backup.BackupConfig;
 import io.garboard.backup.BackupFile;
+import io.garboard.backup.BackupHistory;
+import io.garboard.backup.BackupListing;
 import io.garboard.backup.BackupProviders;
 import io.garboard.backup.Catalog;
+import io.garboard.backup.ChainReader;
 import io.garboard.backup.EncryptedStore;
+import io.garboard.backup.RestorePlan;
+import io.garboard.backup.RestoreTarget;
+import io.garboard.backup.TimelineLink;
 import io.garboard.proxy.api.BackupRequests;
 import io.garboard.proxy.client.MemberClient;
 import io.garboard.server.config.ConfigException;
@@ -18,7 +24,6 @@ import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -61,18 +66,29 @@ final class BackupCommand {
                 description = "Of which cluster, if the store has several; garboard backup list tells their ids.")
         private @Nullable String cluster;
 
-        /** What there is of the one cluster that is meant. */
+        @Option(
+                names = "--timeline",
+                paramLabel = "ID",
+                description = "Which history, if the store has several; garboard backup list prints their timelines.")
+        private @Nullable String timeline;
+
         Catalog catalog(BackupStore store) throws IOException {
             Catalog all = Catalog.read(store);
-            String wanted = cluster;
-            if (wanted != null) {
-                return all.of(Long.parseUnsignedLong(wanted, 16));
+            try {
+                return cluster == null ? all : all.of(Long.parseUnsignedLong(cluster, 16));
+            } catch (NumberFormatException e) {
+                throw new IOException(
+                        "--cluster: '" + cluster + "' (expected: an id that garboard backup list prints)", e);
             }
-            if (all.clusters().size() > 1) {
-                throw new IOException("the store has backups of several clusters: say which with --cluster, one of "
-                        + all.clusters().stream().map(Long::toHexString).collect(Collectors.joining(", ")));
+        }
+
+        /** The histories that may be meant; at least one. */
+        List<BackupHistory> candidates(BackupStore store, Catalog catalog) throws IOException {
+            if (catalog.files().isEmpty()) {
+                throw new IOException("there is nothing in the store to restore that from"
+                        + (isEncrypted(store) ? ENCRYPTED : ": see garboard backup list"));
             }
-            return all;
+            return timeline == null ? catalog.heads() : List.of(catalog.find(timeline));
         }
 
         BackupStore open(@Nullable Path pluginDir) throws IOException {
@@ -92,28 +108,52 @@ final class BackupCommand {
             throws IOException {
         try (BackupStore store = flags.open(pluginDir)) {
             Catalog catalog = Catalog.read(store);
-            for (List<BackupFile> chain : catalog.chains()) {
-                out.println(describe(store, catalog, chain));
-            }
-            if (catalog.chains().isEmpty()) {
+            BackupListing.print(store, catalog, out::println, this::warn);
+            if (catalog.files().stream().noneMatch(BackupFile::isFull)) {
                 out.println("nothing can be restored" + (isEncrypted(store) ? ENCRYPTED : ""));
             }
         }
     }
 
-    private static String describe(BackupStore store, Catalog catalog, List<BackupFile> chain) throws IOException {
-        BackupFile first = chain.get(0);
-        BackupFile last = chain.get(chain.size() - 1);
-        return "revisions " + first.revision() + " to " + last.revision() + " of cluster "
-                + Long.toHexString(first.history().clusterId()) + ", from " + first.time() + " to " + last.time()
-                + catalog.proofs().stream()
-                        .filter(proof -> proof.history().equals(first.history())
-                                && !proof.fullTime().isBefore(first.time())
-                                && proof.revision() <= last.revision())
-                        .reduce((earlier, later) -> later)
-                        .map(proof -> ", tested up to " + proof.revision() + " on " + proof.time())
-                        .orElse(", never tested")
-                + (store instanceof EncryptedStore encrypted ? ", with " + encrypted.keyOf(first.name()) : "");
+    private void warn(String text) {
+        out.flush();
+        spec.commandLine().getErr().println("warning: " + text);
+    }
+
+    private void report(ChainReader.Result result) {
+        result.plan().warnings().forEach(this::warn);
+        if (!result.neededKeys().isEmpty()) {
+            out.println("encrypted values need --encryption-config with " + String.join(" and ", result.neededKeys()));
+        }
+    }
+
+    @Command(
+            description =
+                    "Declare the history of --timeline obsolete, such as a restore drill's. Restores stop offering it, and retention deletes it in time.")
+    void supersede(
+            @Mixin StoreFlags flags,
+            @Option(
+                            names = "--by",
+                            paramLabel = "ID",
+                            required = true,
+                            description = "The timeline of the history in use.")
+                    String by,
+            @Option(names = "--plugin-dir", paramLabel = "DIR", description = PLUGINS) @Nullable Path pluginDir)
+            throws IOException {
+        String timeline = flags.timeline;
+        if (timeline == null) {
+            throw new ParameterException(spec.commandLine(), "give the obsolete history with --timeline");
+        }
+        try (BackupStore store = flags.open(pluginDir)) {
+            Catalog catalog = Catalog.read(store);
+            BackupHistory old = catalog.find(timeline);
+            BackupHistory current = catalog.find(by);
+            if (old.equals(current) || !catalog.heads().contains(current)) {
+                throw new IOException("--by must name another history that is not replaced: see garboard backup list");
+            }
+            TimelineLink.replacing(old, current.timeline(), Instant.now()).writeTo(store);
+            out.println("superseded " + old.describe());
+        }
     }
 
     @Command(
@@ -140,19 +180,18 @@ final class BackupCommand {
             throws IOException {
         try (BackupStore store = flags.open(pluginDir)) {
             Catalog catalog = flags.catalog(store);
-            long revision = catalog.lastRevision();
-            List<BackupFile> chain = notEmpty(store, catalog.chainTo(revision));
-            BackupRestoration.verify(store, chain);
-            out.println("revision " + revision + " can be restored from " + chain.size() + " files");
+            List<BackupHistory> histories = flags.candidates(store, catalog);
+            if (histories.size() > 1) {
+                warn("the store has " + histories.size() + " histories, so a restore needs --timeline");
+            }
+            for (BackupHistory history : histories) {
+                RestorePlan plan = RestorePlan.of(catalog, List.of(history), new RestoreTarget.Newest());
+                report(BackupRestoration.verify(store, plan));
+                out.println("revision " + plan.revision() + " can be restored from "
+                        + plan.chain().size() + " files"
+                        + (histories.size() > 1 ? " of timeline " + history.timeline() : ""));
+            }
         }
-    }
-
-    private static List<BackupFile> notEmpty(BackupStore store, List<BackupFile> chain) throws IOException {
-        if (chain.isEmpty()) {
-            throw new IOException("there is nothing in the store to restore that from"
-                    + (isEncrypted(store) ? ENCRYPTED : ": see garboard backup list"));
-        }
-        return chain;
     }
 
     /** And this configuration has no key service. */
@@ -182,21 +221,21 @@ final class BackupCommand {
         }
         try (BackupStore store = flags.open(member.config().pluginDir())) {
             Catalog catalog = flags.catalog(store);
-            List<BackupFile> chain = notEmpty(
-                    store,
-                    time == null
-                            ? catalog.chainTo(revision > 0 ? revision : catalog.lastRevision())
-                            : catalog.chainAt(instant(time)));
-            long target = revision > 0 ? revision : chain.get(chain.size() - 1).revision();
-            out.println("restoring revision " + target + " of cluster "
-                    + Long.toHexString(chain.get(0).history().clusterId()) + " from " + chain.size() + " files, as of "
-                    + chain.get(chain.size() - 1).time());
+            RestoreTarget target = time != null
+                    ? new RestoreTarget.AtTime(instant(time))
+                    : revision > 0 ? new RestoreTarget.AtRevision(revision) : new RestoreTarget.Newest();
+            RestorePlan plan = RestorePlan.of(catalog, flags.candidates(store, catalog), target);
+            out.println("restoring revision " + plan.revision() + " of cluster "
+                    + Long.toHexString(plan.end().history().clusterId()) + " from "
+                    + plan.chain().size() + " files, as of " + plan.end().time() + ", timeline "
+                    + plan.history().timeline());
             out.flush();
+            ChainReader.Result result;
             try (Progress progress = new Progress(spec.commandLine().getErr(), "to restore")) {
-                long restored = BackupRestoration.run(
-                        member.config(), store, chain, target, member.bumpRevision, progress::left);
-                out.println("restored into " + member.dataDir + ": revision=" + restored);
+                result = BackupRestoration.run(member.config(), store, plan, member.bumpRevision, progress::left);
             }
+            report(result);
+            out.println("restored into " + member.dataDir + ": revision=" + (plan.revision() + member.bumpRevision));
         }
     }
 

@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * DATA-DIR/member/storage/   the engine's files
  * DATA-DIR/member/snap/      a snapshot being received
  * DATA-DIR/member/backup/    changes that wait for the store of backups, and what is restored as a test
- * DATA-DIR/member/NEW-HISTORY  until a backup has been made since the state began, or began anew from an earlier one
+ * DATA-DIR/member/NEW-HISTORY  written when the state is created or restored; see {@link #newHistory}
  * </pre>
  */
 public final class DataDirectory implements AutoCloseable {
@@ -99,7 +99,7 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /**
-     * A file that is there until a backup has been made of a state that may not be a continuation of the one before.
+     * A file whose modification time says when the state began. Earlier backups of older releases are not its own.
      */
     public Path newHistory() {
         return root.resolve("member").resolve(NEW_HISTORY);

@@ -1,72 +1,54 @@
 package io.garboard.server.wiring;
 
-import io.garboard.backup.BackupFile;
-import io.garboard.core.backup.Restore;
-import io.garboard.core.backup.SavedState;
+import io.garboard.backup.ChainReader;
+import io.garboard.backup.RestorePlan;
+import io.garboard.backup.UnreadableBackupException;
 import io.garboard.server.config.ServerConfig;
 import io.garboard.spi.backup.BackupStore;
-import io.garboard.spi.storage.StateMachineStorage;
-import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.function.LongConsumer;
 
 /** Makes a member out of a chain of files in a backup store. */
 public final class BackupRestoration {
-
     private BackupRestoration() {}
 
     /**
-     * Restores.
+     * Restores, from other files if some are unreadable.
      *
-     * @param chain a full file, and the changes from there to the revision
-     * @param bumpRevisions see {@link Restore#into}
-     * @return the revision that the new cluster begins with
+     * @param bumpRevisions see {@link io.garboard.core.backup.Restore#into}
      */
-    public static long run(
-            ServerConfig config,
-            BackupStore store,
-            List<BackupFile> chain,
-            long revision,
-            long bumpRevisions,
-            LongConsumer leftBytes)
+    public static ChainReader.Result run(
+            ServerConfig config, BackupStore store, RestorePlan first, long bumpRevisions, LongConsumer leftBytes)
             throws IOException {
-        return Restoration.make(
-                config,
-                bumpRevisions,
-                (engine, work) -> fill(engine, store, chain, revision, work, bumpRevisions, leftBytes));
+        return ChainReader.withFallback(first, plan -> {
+            ChainReader.Result[] result = new ChainReader.Result[1];
+            Restoration.make(config, bumpRevisions, (engine, work) -> {
+                result[0] = new ChainReader(store, work).restore(plan, engine, bumpRevisions, leftBytes);
+                return plan.revision();
+            });
+            return result[0];
+        });
     }
 
-    /** The same into an engine that is there and empty. */
-    static long fill(
-            StateMachineStorage engine,
-            BackupStore store,
-            List<BackupFile> chain,
-            long revision,
-            Path work,
-            long bumpRevisions,
-            LongConsumer leftBytes)
-            throws IOException, StorageException {
-        try (BackupDownload download = new BackupDownload(store, chain, work)) {
-            return new Restore(download.parts(), revision)
-                    .into(engine, bumpRevisions, left -> leftBytes.accept(left + download.leftBytes()));
-        }
-    }
-
-    /** Reads these files to their ends. */
-    public static void verify(BackupStore store, List<BackupFile> chain) throws IOException {
+    /**
+     * Reads these files to their ends.
+     *
+     * @throws IOException if one is unreadable, even if a restore can do without it
+     */
+    public static ChainReader.Result verify(BackupStore store, RestorePlan plan) throws IOException {
         Path work = Files.createTempDirectory("garboard-backup-");
-        try (BackupDownload download = new BackupDownload(store, chain, work)) {
-            for (BackupFile file : chain) {
-                try (SavedState state = download.next()) {
-                    SavedState.Summary summary = state.check();
-                    if (summary.revision() > file.revision()) {
-                        throw new IOException(file.name() + " has revision " + summary.revision());
-                    }
-                }
-            }
+        ChainReader reader = new ChainReader(store, work);
+        try {
+            return reader.verify(plan);
+        } catch (UnreadableBackupException e) {
+            RestorePlan other =
+                    ChainReader.withFallback(plan.avoiding(e), reader::verify).plan();
+            throw new IOException(
+                    e.getMessage() + ". The chain from " + other.chain().get(0).name()
+                            + " is intact without it, and a restore uses that. Take a new full backup with garboard backup now",
+                    e);
         } finally {
             Files.delete(work);
         }

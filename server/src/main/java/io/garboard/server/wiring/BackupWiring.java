@@ -2,14 +2,13 @@ package io.garboard.server.wiring;
 
 import io.garboard.backup.BackupConfig;
 import io.garboard.backup.BackupFile;
+import io.garboard.backup.BackupHistory;
 import io.garboard.backup.BackupProviders;
 import io.garboard.backup.BackupTask;
-import io.garboard.backup.Catalog;
 import io.garboard.backup.Proof;
 import io.garboard.backup.SavedMember;
 import io.garboard.console.overview.BackupState;
 import io.garboard.core.member.RaftMember;
-import io.garboard.encryption.member.MemberEncryption;
 import io.garboard.proxy.metrics.MetricsRegistry;
 import io.garboard.server.config.ConfigException;
 import io.garboard.server.config.ServerConfig;
@@ -23,7 +22,6 @@ import io.micrometer.core.instrument.Gauge;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.ToDoubleFunction;
@@ -76,11 +74,7 @@ final class BackupWiring implements AutoCloseable {
         }
         BackupTask started = new BackupTask(
                 new SavedMember(
-                        member.backup(),
-                        member.header().getClusterId(),
-                        () -> MemberEncryption.oldestEpoch(member.encryption().state()),
-                        data.newHistory(),
-                        data.waitingChanges()),
+                        member.backup(), member.header().getClusterId(), data.newHistory(), data.waitingChanges()),
                 store,
                 backup,
                 new TestRestoration(config, data, backend, store, encryption),
@@ -118,7 +112,7 @@ final class BackupWiring implements AutoCloseable {
                 task,
                 "garboard_backup_unreadable_files",
                 BackupTask::unreadableFiles,
-                "Full files in the store that cannot be decrypted any more, since a key is gone.");
+                "Sampled files in the store that cannot be decrypted because a key is gone.");
         counter(
                 metrics,
                 task,
@@ -136,7 +130,7 @@ final class BackupWiring implements AutoCloseable {
                 task,
                 "garboard_backup_gaps_total",
                 BackupTask::gaps,
-                "How often changes went missing, because the store was away for too long.");
+                "How often changes went missing, because the store was down for too long or lost files.");
     }
 
     /** Not there where nothing is tested: an alert goes by a proof that never came, too. */
@@ -170,16 +164,22 @@ final class BackupWiring implements AutoCloseable {
 
     /** How the backups of the member's cluster are, as the store has them; null if there is none. */
     @Nullable
-    BackupState state(long clusterId) throws IOException {
-        BackupStore opened = store;
-        if (opened == null) {
+    BackupState state() throws IOException {
+        BackupTask running = task;
+        if (running == null) {
             return null;
         }
-        Catalog catalog = Catalog.read(opened).of(clusterId);
-        List<BackupFile> newest = catalog.newestChain();
-        Optional<Proof> proof = catalog.proofs().stream().max(Comparator.comparing(Proof::time));
+        BackupHistory history;
+        try {
+            history = running.history();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("interrupted", e);
+        }
+        List<BackupFile> newest = history.newestChain();
+        Optional<Proof> proof = history.newestProof();
         return new BackupState(
-                catalog.lastRevision(),
+                newest.isEmpty() ? 0 : newest.get(newest.size() - 1).revision(),
                 newest.isEmpty() ? null : newest.get(newest.size() - 1).time(),
                 proof.map(Proof::revision).orElse(0L),
                 proof.map(Proof::time).orElse(null));

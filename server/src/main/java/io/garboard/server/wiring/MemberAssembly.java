@@ -80,8 +80,7 @@ public final class MemberAssembly implements ServerAssembly {
         RaftMember member = startMember(config, data, storage, metrics, faults, removal);
         ProxyServer proxy = null;
         EncryptionWiring encryption = null;
-        ConsoleService console = new ConsoleService(
-                member, metrics::value, () -> backup.state(member.header().getClusterId()), InstantSource.system());
+        ConsoleService console = new ConsoleService(member, metrics::value, backup::state, InstantSource.system());
         try {
             encryption = EncryptionWiring.start(encryptionConfig, keyServices, member.encryption(), metrics);
             proxy = new ProxyServer(

@@ -1,12 +1,14 @@
 package io.garboard.server.wiring;
 
 import com.google.protobuf.ByteString;
-import io.garboard.backup.BackupFile;
+import io.garboard.backup.ChainReader;
 import io.garboard.backup.MissingKeyException;
+import io.garboard.backup.RestorePlan;
 import io.garboard.backup.TestRestore;
 import io.garboard.backup.TestRestore.Restored;
-import io.garboard.core.backup.Restore;
 import io.garboard.core.command.EncryptionState;
+import io.garboard.core.mvcc.RowDecryptor;
+import io.garboard.core.mvcc.RowDecryptor.UnreadableRowException;
 import io.garboard.core.storage.ChecksummedStorage;
 import io.garboard.server.config.ServerConfig;
 import io.garboard.server.launch.DataDirectory;
@@ -19,7 +21,6 @@ import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -39,7 +40,7 @@ record TestRestoration(
     private static final int ROOM_FACTOR = 3;
 
     @Override
-    public Optional<Restored> restore(List<BackupFile> chain, long revision, long compactRevision) throws IOException {
+    public Optional<Restored> restore(RestorePlan plan, long compactRevision) throws IOException {
         if (Files.getFileStore(data.storage()).getUsableSpace() < ROOM_FACTOR * sizeBytes(data.storage())) {
             return Optional.empty();
         }
@@ -48,24 +49,29 @@ record TestRestoration(
             StateMachineStorage engine =
                     ChecksummedStorage.of(backend.open(config.core().storage(engineDirectory)));
             try {
-                var unused = BackupRestoration.fill(engine, store, chain, revision, work.directory(), 0, left -> {});
-                EncryptionState[] keyring = new EncryptionState[1];
-                int hash = Restore.hashKv(
-                        engine,
-                        compactRevision,
-                        revision,
-                        state -> {
-                            keyring[0] = state;
-                            return encryption.savedRows(state);
-                        },
-                        work.directory());
-                return Optional.of(new Restored(hash, keyring[0].toByteString()));
+                return Optional.of(
+                        new ChainReader(store, work.directory()).test(plan, engine, compactRevision, this::decryptor));
             } finally {
                 engine.close();
             }
         } catch (StorageException e) {
             throw new IOException(e.getMessage(), e);
         }
+    }
+
+    private RowDecryptor decryptor(EncryptionState state) throws IOException {
+        if (config.encryptionConfig() == null && !state.getKeyring().isEmpty()) {
+            throw new IOException("it holds encrypted values, and this member has no --encryption-config");
+        }
+        RowDecryptor rows = encryption.savedRows(state);
+        return row -> {
+            try {
+                return rows.plain(row);
+            } catch (UnreadableRowException e) {
+                // The original text names the Secret, and this one is logged.
+                throw new UnreadableRowException(e.error(), "a restored value cannot be decrypted");
+            }
+        };
     }
 
     @Override

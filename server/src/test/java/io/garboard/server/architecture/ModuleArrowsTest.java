@@ -18,6 +18,7 @@ import io.garboard.core.mvcc.AnswerBuffer;
 import io.garboard.core.mvcc.KeyValueRow;
 import io.garboard.core.mvcc.Revision;
 import io.garboard.core.mvcc.RowDecryptor;
+import io.garboard.encryption.member.RestoredEncryption;
 
 /**
  * Who may use whom. These arrows are the design: before changing one, think about the layering, and write down in
@@ -69,15 +70,17 @@ class ModuleArrowsTest {
                             .and(resideOutsideOfPackages("io.garboard.core.service..", "io.garboard.core.error.."))
                             .and(not(belongToAnyOf(AnswerBuffer.class)))));
 
-    /** And key services by their SPI and their configuration. */
+    /** And key services by their SPI and their configuration; keyrings through one class that needs no key. */
     @ArchTest
     static final ArchRule backupsKnowTheCoreByItsPorts = noClasses()
             .that()
             .resideInAPackage(BACKUP)
             .should()
-            .dependOnClassesThat(resideInAnyPackage(
-                            BACKENDS, PROXY, SERVER, "io.garboard.core.member..", "io.garboard.core.node..")
-                    .or(resideInAPackage(ENCRYPTION).and(resideOutsideOfPackages("io.garboard.encryption.config.."))));
+            .dependOnClassesThat(
+                    resideInAnyPackage(BACKENDS, PROXY, SERVER, "io.garboard.core.member..", "io.garboard.core.node..")
+                            .or(resideInAPackage(ENCRYPTION)
+                                    .and(resideOutsideOfPackages("io.garboard.encryption.config.."))
+                                    .and(not(belongToAnyOf(RestoredEncryption.class)))));
 
     @ArchTest
     static final ArchRule aStoreOfBackupsKnowsTheSpiAndNothingElseOfGarboard = classes()

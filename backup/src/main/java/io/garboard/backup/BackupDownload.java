@@ -1,6 +1,6 @@
-package io.garboard.server.wiring;
+package io.garboard.backup;
 
-import io.garboard.backup.BackupFile;
+import com.google.protobuf.ByteString;
 import io.garboard.core.backup.Restore;
 import io.garboard.core.backup.SavedState;
 import io.garboard.spi.backup.BackupStore;
@@ -32,9 +32,14 @@ final class BackupDownload implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BackupDownload.class);
 
     private static final int AHEAD = 8;
+    private static final int SHA256_BYTES = 32;
 
     /** A file on its way. */
-    private record Coming(BackupFile file, Future<SavedState> state) {}
+    private record Coming(BackupFile file, Future<Fetched> state) {}
+
+    private record Fetched(SavedState state, ByteString sha256) {}
+
+    private final ChainCheck links = new ChainCheck();
 
     private final BackupStore store;
     private final Path work;
@@ -72,7 +77,14 @@ final class BackupDownload implements AutoCloseable {
         }
         Coming next = ahead.remove();
         leftBytes -= sizeBytes(next.file());
-        return await(next.state());
+        Fetched fetched = await(next.state());
+        try {
+            links.accept(next.file(), fetched.state(), fetched.sha256());
+        } catch (IOException e) {
+            fetched.state().close();
+            throw e;
+        }
+        return fetched.state();
     }
 
     /** Of the files behind the one that was handed out last, as they are in the store. */
@@ -80,7 +92,7 @@ final class BackupDownload implements AutoCloseable {
         return leftBytes;
     }
 
-    private static SavedState await(Future<SavedState> fetched) throws IOException {
+    private static Fetched await(Future<Fetched> fetched) throws IOException {
         try {
             return fetched.get();
         } catch (ExecutionException e) {
@@ -92,15 +104,29 @@ final class BackupDownload implements AutoCloseable {
     }
 
     /** Unpacks it, and opens that; the room that it takes is free again once it is closed. */
-    private SavedState fetch(BackupFile file) throws IOException {
+    private Fetched fetch(BackupFile file) throws IOException {
         Path local = work.resolve(file.name());
         try {
-            try (InputStream in = new GZIPInputStream(store.open(file.name()), 1 << 16)) {
+            try (InputStream stored = store.open(file.name());
+                    InputStream in = new GZIPInputStream(stored, 1 << 16)) {
                 Files.copy(in, local);
             }
-            return SavedState.open(local, false);
+            ByteString sha256 = trailer(local);
+            return new Fetched(SavedState.open(local, false), sha256);
+        } catch (IOException e) {
+            if (Files.getFileStore(work).getUsableSpace() < 1 << 20) {
+                throw new IOException("no space to unpack " + file.name() + " in " + work + ": free some and retry", e);
+            }
+            throw new UnreadableBackupException(file, e);
         } finally {
             Files.deleteIfExists(local);
+        }
+    }
+
+    private static ByteString trailer(Path database) throws IOException {
+        try (InputStream in = Files.newInputStream(database)) {
+            in.skipNBytes(Files.size(database) - SHA256_BYTES);
+            return ByteString.readFrom(in);
         }
     }
 
@@ -109,7 +135,7 @@ final class BackupDownload implements AutoCloseable {
         threads.shutdown();
         for (Coming left : ahead) {
             try {
-                await(left.state()).close();
+                await(left.state()).state().close();
             } catch (IOException e) {
                 LOG.debug("a file that was not needed any more did not come: {}", e.toString());
             }

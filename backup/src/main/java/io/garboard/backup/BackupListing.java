@@ -1,0 +1,76 @@
+package io.garboard.backup;
+
+import io.garboard.spi.backup.BackupStore;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+
+/** The output of {@code garboard backup list}: a line for each range of revisions that can be restored. */
+public final class BackupListing {
+    private BackupListing() {}
+
+    /** Prints the ranges, oldest history first. {@code warnings} hears of gaps that hide a history's newest state. */
+    public static void print(BackupStore store, Catalog catalog, Consumer<String> lines, Consumer<String> warnings) {
+        List<BackupHistory> histories = new ArrayList<>(catalog.histories());
+        Collections.reverse(histories);
+        Set<String> heads =
+                catalog.heads().stream().map(BackupHistory::timeline).collect(Collectors.toSet());
+        for (BackupHistory history : histories) {
+            boolean isHead = heads.contains(history.timeline());
+            for (BackupHistory range : ranges(history)) {
+                lines.accept(describe(range) + keys(store, range, warnings) + ", timeline " + history.timeline()
+                        + (isHead ? "" : " (replaced)"));
+            }
+            try {
+                var unused = new RestoreTarget.Newest().plan(history);
+            } catch (IOException gap) {
+                if (isHead) {
+                    warnings.accept(String.valueOf(gap.getMessage()));
+                }
+            }
+        }
+    }
+
+    /** Joins the chains between which no revision is missing. */
+    private static List<BackupHistory> ranges(BackupHistory history) {
+        List<BackupHistory> ranges = new ArrayList<>();
+        for (List<BackupFile> chain : history.chains()) {
+            boolean joins = !ranges.isEmpty()
+                    && ranges.get(ranges.size() - 1).last().revision()
+                            >= chain.get(0).revision();
+            BackupFile first = (joins ? ranges.remove(ranges.size() - 1).files() : chain).get(0);
+            ranges.add(history.only(file -> file.compareTo(first) >= 0
+                    && file.index() <= BackupHistory.end(chain).index()));
+        }
+        return ranges;
+    }
+
+    private static String describe(BackupHistory range) {
+        BackupFile first = range.files().get(0);
+        return "revisions " + first.revision() + " to " + range.last().revision() + " of cluster "
+                + Long.toHexString(first.history().clusterId()) + ", from " + first.time() + " to "
+                + range.last().time()
+                + range.newestProof()
+                        .map(proof -> ", tested up to " + proof.revision() + " on " + proof.time())
+                        .orElse(", never tested");
+    }
+
+    private static String keys(BackupStore store, BackupHistory range, Consumer<String> warnings) {
+        Set<String> keys = new LinkedHashSet<>();
+        if (store instanceof EncryptedStore encrypted) {
+            for (BackupFile file : KeySamples.of(range.files())) {
+                try {
+                    keys.add(encrypted.keyOf(file.name()));
+                } catch (IOException e) {
+                    warnings.accept(String.valueOf(new UnreadableBackupException(file, e).getMessage()));
+                }
+            }
+        }
+        return keys.isEmpty() ? "" : ", with " + String.join(" and ", keys);
+    }
+}

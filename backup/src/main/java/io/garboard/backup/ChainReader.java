@@ -1,0 +1,111 @@
+package io.garboard.backup;
+
+import io.garboard.core.backup.Restore;
+import io.garboard.core.backup.SavedState;
+import io.garboard.core.command.BackupTimeline;
+import io.garboard.core.command.EncryptionState;
+import io.garboard.encryption.member.RestoredEncryption;
+import io.garboard.spi.backup.BackupStore;
+import io.garboard.spi.storage.StateMachineStorage;
+import io.garboard.spi.storage.StorageException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.LongConsumer;
+import java.util.stream.Stream;
+
+/** Reads the files of a {@link RestorePlan}: to restore them, to verify them, or for the self-test. */
+public final class ChainReader {
+    /**
+     * What a chain turned out to hold.
+     *
+     * @param neededKeys the key encryption keys that its values need
+     */
+    public record Result(RestorePlan plan, List<String> neededKeys) {}
+
+    /** Reads one plan, and leaves nothing behind if it fails. */
+    @FunctionalInterface
+    public interface Attempt {
+        Result run(RestorePlan plan) throws IOException;
+    }
+
+    private final BackupStore store;
+    private final Path work;
+
+    /** Unpacks files in the directory {@code work}. */
+    public ChainReader(BackupStore store, Path work) {
+        this.store = store;
+        this.work = work;
+    }
+
+    /** Runs the plan, and other plans for the same point while files turn out to be unreadable. */
+    public static Result withFallback(RestorePlan first, Attempt attempt) throws IOException {
+        RestorePlan plan = first;
+        while (true) {
+            try {
+                return attempt.run(plan);
+            } catch (UnreadableBackupException e) {
+                plan = plan.avoiding(e);
+            }
+        }
+    }
+
+    /** Restores into an empty engine. The other arguments are those of {@link Restore#into}. */
+    public Result restore(RestorePlan plan, StateMachineStorage engine, long bumpRevisions, LongConsumer leftBytes)
+            throws IOException, StorageException {
+        List<BackupTimeline> replaced = Stream.concat(Stream.of(plan.end()), plan.replaced().stream())
+                .map(file -> BackupTimeline.newBuilder()
+                        .setId(file.timeline())
+                        .setIndex(file.index())
+                        .build())
+                .distinct()
+                .toList();
+        try (BackupDownload download = new BackupDownload(store, plan.chain(), work)) {
+            Restore restore = new Restore(download.parts(), plan.revision(), RestoredEncryption::merge, replaced);
+            var unused = restore.into(engine, bumpRevisions, left -> leftBytes.accept(left + download.leftBytes()));
+            RestorePlan done = plan;
+            for (String warning : restore.warnings()) {
+                done = done.warning(warning);
+            }
+            return new Result(done, RestoredEncryption.neededKeys(restore.restoredEncryption()));
+        }
+    }
+
+    /** Reads every row, and checks that the files and their keyrings fit together. Decrypts no value. */
+    public Result verify(RestorePlan plan) throws IOException {
+        Set<EncryptionState> states = new LinkedHashSet<>();
+        try (BackupDownload download = new BackupDownload(store, plan.chain(), work)) {
+            for (BackupFile file : plan.chain()) {
+                try (SavedState state = download.next()) {
+                    long revision = state.check().revision();
+                    if (revision > file.revision()) {
+                        throw new UnreadableBackupException(file, "its content has revision " + revision);
+                    }
+                    states.add(state.encryption());
+                }
+            }
+        }
+        return new Result(
+                plan, RestoredEncryption.neededKeys(RestoredEncryption.merge(List.copyOf(states), plan.revision())));
+    }
+
+    /** Restores into an empty engine, decrypts every value, and hashes the result as if compacted at a revision. */
+    public TestRestore.Restored test(
+            RestorePlan plan, StateMachineStorage engine, long compactRevision, Restore.Decryption decryption)
+            throws IOException, StorageException {
+        var unused = restore(plan, engine, 0, left -> {});
+        EncryptionState.Builder keyring = EncryptionState.newBuilder();
+        int hash = Restore.hashKv(
+                engine,
+                compactRevision,
+                plan.revision(),
+                state -> {
+                    keyring.mergeFrom(state);
+                    return decryption.of(state);
+                },
+                work);
+        return new TestRestore.Restored(hash, keyring.build().toByteString());
+    }
+}

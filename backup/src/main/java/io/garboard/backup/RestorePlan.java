@@ -1,0 +1,150 @@
+package io.garboard.backup;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The files that a restore reads.
+ *
+ * @param revision where it stops; the chain's last file may go beyond it
+ * @param replaced the newest files of the histories whose place the restored cluster takes
+ * @param warnings for the operator
+ */
+public record RestorePlan(
+        RestoreTarget target,
+        BackupHistory history,
+        List<BackupFile> chain,
+        long revision,
+        List<BackupFile> replaced,
+        List<String> warnings) {
+    /**
+     * Plans a restore. It never guesses between histories.
+     *
+     * @param candidates the histories that may be meant; the ones that they replace are searched too
+     * @throws IOException if none has the target, several differ in it, or there is a gap
+     */
+    public static RestorePlan of(Catalog catalog, List<BackupHistory> candidates, RestoreTarget target)
+            throws IOException {
+        if (candidates.stream()
+                        .map(history -> history.last().history().clusterId())
+                        .distinct()
+                        .count()
+                > 1) {
+            throw ambiguous("several clusters: say which with --cluster or --timeline", candidates);
+        }
+        List<BackupHistory> sources = new ArrayList<>();
+        List<BackupHistory> heads = new ArrayList<>();
+        for (BackupHistory candidate : candidates) {
+            if (sources.addAll(search(catalog, candidate, target))) {
+                heads.add(candidate);
+            }
+        }
+        if (sources.isEmpty()) {
+            throw new IOException("there is nothing in the store to restore that from: see garboard backup list");
+        }
+        if (sources.size() > 1 && !agree(sources, target)) {
+            throw ambiguous(
+                    "several histories, as after a restore drill or a start with an empty data directory: say which with --timeline",
+                    sources);
+        }
+        RestorePlan plan = target.plan(sources.get(0));
+        List<BackupFile> replaced = heads.size() == 1 ? List.of(heads.get(0).last()) : List.of();
+        return new RestorePlan(target, plan.history, plan.chain, plan.revision, replaced, plan.warnings)
+                .warnOfEmptyTimelines(catalog);
+    }
+
+    /** The history itself if it has the target, or else the nearest ones that it replaces. */
+    private static List<BackupHistory> search(Catalog catalog, BackupHistory history, RestoreTarget target) {
+        if (target.isIn(history)) {
+            return List.of(history);
+        }
+        Ancestry all = catalog.ancestry(history.timeline());
+        Ancestry own = catalog.continued(history.timeline());
+        Catalog earlier = catalog.only(file -> all.includes(file) && !own.includes(file));
+        return earlier.heads().stream()
+                .flatMap(head -> search(earlier, head, target).stream())
+                .toList();
+    }
+
+    /** Histories agree on what lies before their fork. */
+    private static boolean agree(List<BackupHistory> sources, RestoreTarget target) {
+        Set<List<BackupFile>> chains = new HashSet<>();
+        try {
+            for (BackupHistory source : sources) {
+                chains.add(target.plan(source).chain);
+            }
+        } catch (IOException gap) {
+            return false;
+        }
+        return chains.size() == 1;
+    }
+
+    private static IOException ambiguous(String what, List<BackupHistory> histories) {
+        return new IOException("the store has backups of " + what + ":"
+                + histories.stream().map(history -> "\n  " + history.describe()).collect(Collectors.joining()));
+    }
+
+    /** A link is the only trace of a timeline whose files were all lost, or never arrived. */
+    private RestorePlan warnOfEmptyTimelines(Catalog catalog) {
+        if (target instanceof RestoreTarget.AtRevision) {
+            return this;
+        }
+        return catalog.links().stream()
+                .filter(link -> link.parent().equals(end().timeline())
+                        && link.index() >= end().index()
+                        && end().equals(history.last()))
+                .filter(link -> catalog.files().stream()
+                        .noneMatch(file -> file.timeline().equals(link.child())))
+                .findFirst()
+                .map(link -> warning("a member continued from this state at " + link.time() + " as timeline "
+                        + link.child() + ", whose changes are not restored"))
+                .orElse(this);
+    }
+
+    public BackupFile end() {
+        return BackupHistory.end(chain);
+    }
+
+    RestorePlan warning(String text) {
+        return new RestorePlan(
+                target,
+                history,
+                chain,
+                revision,
+                replaced,
+                Stream.concat(warnings.stream(), Stream.of(text)).toList());
+    }
+
+    /**
+     * The same point by way of other files.
+     *
+     * @throws IOException that names the file and the newest point before it, if there is no such way
+     */
+    public RestorePlan avoiding(UnreadableBackupException failure) throws IOException {
+        BackupHistory rest = history.only(file -> !file.equals(failure.file()));
+        List<BackupFile> intact =
+                rest.only(file -> file.index() <= end().index()).newestChain();
+        boolean byRevision = target instanceof RestoreTarget.AtRevision;
+        List<BackupFile> other = byRevision ? rest.chainTo(revision) : intact;
+        if (other.isEmpty() || (!byRevision && BackupHistory.end(other).index() < end().index())) {
+            throw new IOException(failure.getMessage() + ". " + alternative(history, intact), failure);
+        }
+        return new RestorePlan(target, rest, other, revision, replaced, warnings)
+                .warning(failure.getMessage() + ". Using the chain from "
+                        + other.get(0).name() + " without it");
+    }
+
+    static String alternative(BackupHistory history, List<BackupFile> intact) {
+        if (intact.isEmpty()) {
+            return "See garboard backup list for what can be restored";
+        }
+        BackupFile end = BackupHistory.end(intact);
+        return "To restore the state before it, as of " + end.time() + ", give --timeline " + history.timeline()
+                + " --to-revision " + end.revision();
+    }
+}

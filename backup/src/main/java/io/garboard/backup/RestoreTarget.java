@@ -1,0 +1,127 @@
+package io.garboard.backup;
+
+import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
+
+/** The point of a history that is to be restored. */
+public sealed interface RestoreTarget {
+    /** Whether the point lies within the history, intact or not. */
+    boolean isIn(BackupHistory history);
+
+    /**
+     * Chooses the files.
+     *
+     * @throws IOException that names the gap, if they are not all there
+     */
+    RestorePlan plan(BackupHistory history) throws IOException;
+
+    /** The newest state that the store shows to have existed. */
+    record Newest() implements RestoreTarget {
+        @Override
+        public boolean isIn(BackupHistory history) {
+            return true;
+        }
+
+        @Override
+        public RestorePlan plan(BackupHistory history) throws IOException {
+            RestorePlan plan = upTo(this, history, history.last());
+            for (Proof proof : history.proofs()) {
+                if (proof.index() > history.last().index()) {
+                    throw gap(history, plan.chain(), "the files that " + proof.name() + " refers to are missing");
+                }
+            }
+            return plan;
+        }
+    }
+
+    /** The last state with this revision. */
+    record AtRevision(long revision) implements RestoreTarget {
+        @Override
+        public boolean isIn(BackupHistory history) {
+            BackupFile first = history.files().get(0);
+            return revision >= (first.isFull() ? first.revision() : first.after())
+                    && revision <= history.last().revision();
+        }
+
+        @Override
+        public RestorePlan plan(BackupHistory history) throws IOException {
+            List<BackupFile> chain = history.chainTo(revision);
+            if (chain.isEmpty()) {
+                throw gap(
+                        history,
+                        history.only(file -> file.revision() <= revision).newestChain());
+            }
+            return new RestorePlan(this, history, chain, revision, List.of(), List.of());
+        }
+    }
+
+    /** The last state that was saved by this time. */
+    record AtTime(Instant time) implements RestoreTarget {
+        @Override
+        public boolean isIn(BackupHistory history) {
+            return history.files().stream()
+                    .anyMatch(file -> !file.time().isAfter(time)
+                            || !file.history().begin().isAfter(time));
+        }
+
+        @Override
+        public RestorePlan plan(BackupHistory history) throws IOException {
+            BackupHistory before = history.only(file -> !file.time().isAfter(time));
+            if (before.files().isEmpty()) {
+                throw gap(history, List.of());
+            }
+            BackupFile end = before.last();
+            List<BackupFile> later =
+                    history.only(file -> file.index() > end.index()).files();
+            if (later.isEmpty()) {
+                return new Newest().plan(history);
+            }
+            RestorePlan plan = upTo(this, history, end);
+            if (end.time().equals(time)
+                    || later.stream().anyMatch(file -> !file.isFull() && file.afterIndex() <= end.index())) {
+                return plan;
+            }
+            BackupFile next = later.get(0);
+            if (!next.isFull()) {
+                throw gap(history, plan.chain());
+            }
+            // Beyond the retention window only full backups are kept, so this is no fault.
+            return plan.warning("the store has no change files between " + end.time() + " (revision " + end.revision()
+                    + ") and " + next.time() + " (revision " + next.revision() + "); restoring the earlier state");
+        }
+    }
+
+    private static RestorePlan upTo(RestoreTarget target, BackupHistory history, BackupFile end) throws IOException {
+        List<BackupFile> chain = history.only(file -> file.compareTo(end) <= 0).newestChain();
+        if (chain.isEmpty() || BackupHistory.end(chain).index() < end.index()) {
+            throw gap(history, chain);
+        }
+        return new RestorePlan(target, history, chain, end.revision(), List.of(), List.of());
+    }
+
+    private static IOException gap(BackupHistory history, List<BackupFile> intact) {
+        long reached = intact.isEmpty() ? -1 : BackupHistory.end(intact).index();
+        BackupFile next = history.files().stream()
+                .filter(file -> file.index() > reached)
+                .findFirst()
+                .orElse(null);
+        if (next == null) {
+            return gap(history, intact, "the newest files are missing");
+        }
+        if (intact.isEmpty()) {
+            return gap(history, intact, "a full backup before " + next.name() + " is missing");
+        }
+        if (!next.isFull() && next.afterIndex() <= reached) {
+            return gap(history, intact, next.name() + " has a new keyring, and its full backup is missing");
+        }
+        return gap(
+                history,
+                intact,
+                "files are missing between " + BackupHistory.end(intact).name() + " and " + next.name());
+    }
+
+    private static IOException gap(BackupHistory history, List<BackupFile> intact, String cause) {
+        return new IOException("the backups have a gap: " + cause + ". " + RestorePlan.alternative(history, intact));
+    }
+}

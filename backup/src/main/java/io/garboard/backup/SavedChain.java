@@ -1,0 +1,106 @@
+package io.garboard.backup;
+
+import java.time.Instant;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+
+/** What the store holds of the history being written, from its newest full backup on. The metrics' source. Any thread. */
+final class SavedChain {
+    private final TreeSet<BackupFile> files = new TreeSet<>();
+    private final Set<BackupFile> unreadable = new HashSet<>();
+    private List<BackupFile> chain = List.of();
+
+    /** Of the latest full backup that was captured, uploaded or not. */
+    private long capturedFullIndex;
+
+    /** Of the newest file that the store has ever had. */
+    private long newestIndex;
+
+    /** When the member's state was last seen to be that of the newest file. */
+    private Instant confirmed = Instant.EPOCH;
+
+    /** The store has taken a file that holds everything up to {@code asOf}. */
+    synchronized void add(BackupFile file, Instant asOf) {
+        replace(List.of(), List.of(file));
+        if (file.index() == newestIndex) {
+            confirmed = asOf;
+        }
+    }
+
+    /** Changes may follow this full backup from now on, so it is retried until one arrives. */
+    synchronized void expect(BackupFile full) {
+        capturedFullIndex = full.index();
+    }
+
+    synchronized List<BackupFile> files() {
+        return List.copyOf(files);
+    }
+
+    /** Takes a listing in place of what was known before it began. Files uploaded meanwhile stay. */
+    synchronized void replace(List<BackupFile> known, List<BackupFile> listed) {
+        known.forEach(files::remove);
+        files.addAll(listed);
+        if (!files.isEmpty() && files.last().index() > newestIndex) {
+            newestIndex = files.last().index();
+            confirmed = files.last().time();
+        }
+        chain = new BackupHistory("", List.copyOf(files), List.of()).newestChain();
+        if (!chain.isEmpty()) {
+            files.headSet(chain.get(0)).clear();
+        }
+        unreadable.retainAll(files);
+    }
+
+    /** Nothing has changed since a file was captured. That counts only once the store has it. */
+    synchronized void confirm(BackupFile captured, Instant now) {
+        if (captured.index() <= newestIndex) {
+            confirmed = now;
+        }
+    }
+
+    /** The self-test failed on this file. */
+    synchronized void distrust(BackupFile file) {
+        unreadable.add(file);
+    }
+
+    /** The self-test passed on these files. */
+    synchronized void trust(List<BackupFile> restored) {
+        restored.forEach(unreadable::remove);
+    }
+
+    synchronized List<BackupFile> chain() {
+        return chain;
+    }
+
+    /** Whether the chain reaches the newest file. */
+    synchronized boolean isComplete() {
+        return !chain.isEmpty() && BackupHistory.end(chain).index() == newestIndex;
+    }
+
+    /** Also after a re-encryption, so that the newest chain holds no cleartext and needs no old data key. */
+    synchronized boolean needsFull() {
+        return !isComplete()
+                || chain.get(0).index() < capturedFullIndex
+                || BackupHistory.end(chain).keys().reencryptions()
+                        > chain.get(0).keys().reencryptions();
+    }
+
+    /** The last revision that can be restored; 0 if none can. */
+    synchronized long revision() {
+        return restorable().map(BackupFile::revision).orElse(0L);
+    }
+
+    /** Up to when everything can be restored; 1970 if nothing can. */
+    synchronized Instant time() {
+        return restorable()
+                .map(end -> end.index() == newestIndex ? confirmed : end.time())
+                .orElse(Instant.EPOCH);
+    }
+
+    private Optional<BackupFile> restorable() {
+        return chain.stream().takeWhile(file -> !unreadable.contains(file)).reduce((first, second) -> second);
+    }
+}

@@ -1,0 +1,97 @@
+package io.garboard.backup;
+
+import io.garboard.core.command.BackupLineage;
+import io.garboard.core.command.BackupMark;
+import io.garboard.core.command.BackupTimeline;
+import io.garboard.spi.backup.BackupStore;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** The timelines that a new timeline descends from, and the links that say so in the store. Immutable. */
+final class TimelineAncestors {
+    private final String id;
+
+    /** Newest first. */
+    private final List<BackupTimeline> ancestors;
+
+    private TimelineAncestors(String id, List<BackupTimeline> ancestors) {
+        this.id = id;
+        this.ancestors = ancestors;
+    }
+
+    /** Starts a timeline in the replicated state, which ends the one before. */
+    static TimelineAncestors start(SavedMember member, Catalog catalog, long randomId)
+            throws IOException, InterruptedException {
+        boolean marked = member.service().canMark();
+        String id = (marked ? "" : Timeline.UNMARKED) + HexFormat.of().toHexDigits(randomId);
+        BackupLineage lineage =
+                marked ? member.mark(BackupMark.newBuilder().setTimeline(id).build()) : member.lineage();
+        List<BackupTimeline> ancestors = new ArrayList<>();
+        for (BackupTimeline timeline : lineage.getTimelinesList()) {
+            if (timeline.getIndex() > 0) {
+                ancestors.add(
+                        0,
+                        marked
+                                ? timeline
+                                : timeline.toBuilder().setRestored(true).build());
+            }
+        }
+        if (ancestors.stream().allMatch(BackupTimeline::getRestored)) {
+            ancestors.addAll(presumed(member, catalog));
+        }
+        return new TimelineAncestors(id, ancestors);
+    }
+
+    /**
+     * The unmarked histories that are taken for this cluster's own from before an upgrade. That cannot be proven, so they
+     * are replaced and never continued.
+     */
+    private static List<BackupTimeline> presumed(SavedMember member, Catalog catalog)
+            throws IOException, InterruptedException {
+        long revision = member.revision();
+        Instant created = member.created();
+        return catalog.of(member.clusterId()).heads().stream()
+                .map(BackupHistory::last)
+                .filter(last -> !last.isMarked()
+                        && last.revision() <= revision
+                        && !last.time().isBefore(created))
+                .map(last -> BackupTimeline.newBuilder()
+                        .setId(last.timeline())
+                        .setIndex(last.index())
+                        .setRestored(true)
+                        .build())
+                .toList();
+    }
+
+    String id() {
+        return id;
+    }
+
+    /**
+     * Writes the links that the store lacks, and returns the catalog with them.
+     *
+     * @param starting whether to link to the parent even if it has no files: its uploads may still be in flight
+     */
+    Catalog link(BackupStore store, Catalog listed, boolean starting, Instant now) throws IOException {
+        Set<String> stored = listed.files().stream().map(BackupFile::timeline).collect(Collectors.toSet());
+        Catalog catalog = listed;
+        for (BackupTimeline ancestor : ancestors) {
+            if (!stored.contains(ancestor.getId()) && !(starting && ancestor.equals(ancestors.get(0)))) {
+                continue;
+            }
+            Ancestry linked = ancestor.getRestored() ? catalog.ancestry(id) : catalog.continued(id);
+            if (!linked.includes(ancestor.getId(), ancestor.getIndex())) {
+                TimelineLink link =
+                        new TimelineLink(now, id, !ancestor.getRestored(), ancestor.getId(), ancestor.getIndex());
+                link.writeTo(store);
+                catalog = catalog.with(link);
+            }
+        }
+        return catalog;
+    }
+}

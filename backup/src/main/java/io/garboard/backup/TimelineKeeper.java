@@ -1,0 +1,135 @@
+package io.garboard.backup;
+
+import io.garboard.backup.BackupFile.History;
+import io.garboard.spi.backup.BackupStore;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Starts this member's timeline, and regularly checks that the store still holds it. Confined to one thread. */
+final class TimelineKeeper {
+    private static final Logger LOG = LoggerFactory.getLogger(TimelineKeeper.class);
+
+    /** A listing can take dozens of requests. */
+    private static final int CHANGE_INTERVALS_PER_AUDIT = 30;
+
+    private static final Duration AUDIT_EVERY_MAX = Duration.ofMinutes(5);
+
+    private final SavedMember member;
+    private final ChangeSpool spool;
+    private final BackupStore store;
+    private final InstantSource clock;
+    private final LongSupplier randomIds;
+    private final Duration auditEvery;
+    private final Interval audits = new Interval();
+    private @Nullable TimelineAncestors ancestors;
+    private List<String> lastRivals = List.of();
+
+    TimelineKeeper(
+            SavedMember member,
+            ChangeSpool spool,
+            BackupStore store,
+            BackupConfig config,
+            InstantSource clock,
+            LongSupplier randomIds) {
+        this.member = member;
+        this.spool = spool;
+        this.store = store;
+        this.clock = clock;
+        this.randomIds = randomIds;
+        // A restored copy that shares the store must be noticed before its retention deletes anything.
+        this.auditEvery = Collections.min(List.of(
+                AUDIT_EVERY_MAX,
+                config.changesEvery().multipliedBy(CHANGE_INTERVALS_PER_AUDIT),
+                config.retention().all().dividedBy(3)));
+    }
+
+    /** Returns the timeline to write, after starting or auditing it if that is due. */
+    Timeline step() throws IOException, InterruptedException {
+        Timeline timeline = spool.timeline();
+        if (timeline == null || timeline.hasEnded()) {
+            return start();
+        }
+        if (audits.isOver(auditEvery, clock.instant())) {
+            audit(timeline);
+        }
+        return timeline;
+    }
+
+    private Timeline start() throws IOException, InterruptedException {
+        spool.end();
+        Catalog listed = Catalog.read(store);
+        TimelineAncestors started = TimelineAncestors.start(member, listed, randomIds.getAsLong());
+        Instant now = clock.instant();
+        BackupHistory own = started.link(store, listed, true, now).history(started.id());
+        Timeline timeline = new Timeline(
+                started.id(),
+                own.files().isEmpty()
+                        ? new History(member.clusterId(), now)
+                        : own.last().history(),
+                member);
+        timeline.saved().replace(List.of(), own.files());
+        ancestors = started;
+        audits.begin(now);
+        spool.begin(timeline, timeline.saved().isComplete() ? own.last() : null);
+        LOG.info(
+                "backup timeline started: timeline={} continues={}",
+                timeline.id(),
+                own.files().isEmpty() ? "nothing" : own.last().name());
+        return timeline;
+    }
+
+    /** Compares the store's listing with what was uploaded, and returns the listing. */
+    Catalog audit(Timeline timeline) throws IOException {
+        SavedChain saved = timeline.saved();
+        List<BackupFile> known = saved.files();
+        Catalog catalog = Objects.requireNonNull(ancestors).link(store, Catalog.read(store), false, clock.instant());
+        BackupHistory own = catalog.history(timeline.id());
+        saved.replace(known, own.files());
+        Set<BackupFile> listed = new HashSet<>(own.files());
+        List<BackupFile> lost =
+                known.stream().filter(file -> !listed.contains(file)).toList();
+        if (!lost.isEmpty()) {
+            spool.countGap();
+            LOG.error(
+                    "backup files are missing from the store; check its lifecycle rules and who else deletes there: count={} first={}",
+                    lost.size(),
+                    lost.get(0).name());
+        }
+        noticeRivals(timeline, catalog);
+        audits.begin(clock.instant());
+        return catalog;
+    }
+
+    private void noticeRivals(Timeline timeline, Catalog catalog) {
+        List<BackupHistory> heads = catalog.heads();
+        if (heads.stream().noneMatch(head -> head.timeline().equals(timeline.id()))) {
+            // A copy claims to have replaced this cluster. A new file shows that it is alive, even if idle.
+            spool.requireFile();
+        }
+        Ancestry own = catalog.ancestry(timeline.id());
+        List<String> rivals = heads.stream()
+                .filter(head ->
+                        !own.includes(head.last()) && head.last().history().clusterId() == member.clusterId())
+                .map(BackupHistory::timeline)
+                .sorted()
+                .toList();
+        if (!rivals.isEmpty() && !rivals.equals(lastRivals)) {
+            LOG.warn(
+                    "the backup store holds other histories with this cluster id, so a restore needs --timeline; see garboard backup list: own={} others={}",
+                    timeline.id(),
+                    rivals);
+        }
+        lastRivals = rivals;
+    }
+}

@@ -1,0 +1,43 @@
+package io.garboard.backup;
+
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.NoSuchFileException;
+import java.util.zip.ZipException;
+
+/** One file of a chain is missing, corrupt, or not what its name says. Another chain may do without it. */
+public final class UnreadableBackupException extends IOException {
+    private static final long serialVersionUID = 1;
+
+    private final transient BackupFile file;
+
+    UnreadableBackupException(BackupFile file, String reason) {
+        super("cannot read backup file " + file.name() + ": " + reason);
+        this.file = file;
+    }
+
+    UnreadableBackupException(BackupFile file, IOException cause) {
+        this(file, reason(cause));
+        initCause(cause);
+    }
+
+    private static String reason(IOException cause) {
+        if (cause instanceof NoSuchFileException) {
+            return "it is missing";
+        }
+        if (cause instanceof AccessDeniedException) {
+            return "permission denied";
+        }
+        if (cause instanceof EOFException) {
+            return "it is truncated";
+        }
+        return cause instanceof ZipException
+                ? "it is corrupt (" + cause.getMessage() + ")"
+                : String.valueOf(cause.getMessage());
+    }
+
+    BackupFile file() {
+        return file;
+    }
+}

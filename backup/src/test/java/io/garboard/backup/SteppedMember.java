@@ -1,0 +1,180 @@
+package io.garboard.backup;
+
+import io.garboard.core.apply.ApplyConfig;
+import io.garboard.core.auth.PlainPasswords;
+import io.garboard.core.command.MembershipChange;
+import io.garboard.core.compaction.AutoCompaction;
+import io.garboard.core.lease.LessorConfig;
+import io.garboard.core.member.ClusterSettings;
+import io.garboard.core.member.LogBootstrap;
+import io.garboard.core.member.MemberConfig;
+import io.garboard.core.member.MemberEnvironment;
+import io.garboard.core.member.MemberObservers;
+import io.garboard.core.member.MemberStorage;
+import io.garboard.core.member.RaftMember;
+import io.garboard.core.membership.CommandFormat;
+import io.garboard.core.node.NodeConfig;
+import io.garboard.core.node.NodeLog;
+import io.garboard.core.node.RaftNode;
+import io.garboard.core.peer.PeerNetwork;
+import io.garboard.core.service.Member;
+import io.garboard.core.snapshot.EngineSlots;
+import io.garboard.core.snapshot.MemoryEngineSlots;
+import io.garboard.core.storage.BufferLimits;
+import io.garboard.core.storage.Tables;
+import io.garboard.core.task.SteppedThreads;
+import io.garboard.core.wal.DiskFile;
+import io.garboard.core.wal.FaultDisk;
+import io.garboard.core.wal.WalEnvironment;
+import io.garboard.core.wal.WalIdentity;
+import io.garboard.core.wal.WalOptions;
+import io.garboard.core.watch.WatchConfig;
+import io.garboard.encryption.keyring.KeyringUnwrapper;
+import io.garboard.encryption.keyring.SteppedUnwrapper;
+import io.garboard.encryption.member.MemberEncryption;
+import io.garboard.encryption.member.SteppedEncryption;
+import io.garboard.spi.storage.ReadView;
+import io.garboard.spi.storage.RowCursor;
+import io.garboard.spi.storage.StateMachineStorage;
+import io.garboard.spi.storage.Table;
+import io.garboard.spi.storage.WriteBatch;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+
+/** A real member with encryption, on virtual time, with its WAL and engine in memory. */
+@SuppressWarnings("NullAway.Init") // start() sets the rest
+final class SteppedMember {
+    private static final Path WAL = Path.of("/wal");
+
+    /** Small segments, so that the log is soon truncated and old data keys are retired. */
+    private static final WalOptions WAL_OPTIONS = new WalOptions(4096, 4096, 1 << 20, true);
+
+    final long id;
+    private final SteppedCluster cluster;
+    private final FaultDisk disk = new FaultDisk();
+    private final MemoryEngineSlots engines = new MemoryEngineSlots();
+
+    SteppedThreads threads;
+    SteppedPorts ports;
+    MemberEncryption encryption;
+    Member client;
+    private KeyringUnwrapper unwrapper;
+    private PeerNetwork network;
+
+    SteppedMember(long id, SteppedCluster cluster) {
+        this.id = id;
+        this.cluster = cluster;
+    }
+
+    StateMachineStorage engine() {
+        return engines.open(EngineSlots.Slot.CURRENT);
+    }
+
+    StateMachineStorage emptyEngine() throws IOException {
+        engines.delete(EngineSlots.Slot.CURRENT);
+        return engine();
+    }
+
+    /** Makes the WAL for an engine that a restore has filled. */
+    void bootstrapRestored() throws Exception {
+        LogBootstrap.begin(engine());
+        NodeLog.create(
+                new WalEnvironment(disk, cluster.random),
+                WAL,
+                new WalIdentity(cluster.id, id),
+                WAL_OPTIONS,
+                cluster.founders().stream()
+                        .map(founder -> MembershipChange.newBuilder()
+                                .setMemberId(founder.id())
+                                .addAllPeerUrls(founder.peerUrls())
+                                .build()
+                                .toByteArray())
+                        .toList());
+    }
+
+    /** Copies another member's disk, as a volume snapshot does. */
+    void copyFrom(SteppedMember original) throws Exception {
+        for (String name : original.disk.list(WAL)) {
+            try (DiskFile from = original.disk.open(WAL.resolve(name));
+                    DiskFile to = disk.create(WAL.resolve(name))) {
+                ByteBuffer bytes = ByteBuffer.allocate((int) from.size());
+                from.read(bytes, 0);
+                to.write(bytes.flip(), 0);
+            }
+        }
+        WriteBatch batch = new WriteBatch();
+        try (ReadView view = original.engine().openReadView()) {
+            for (Table table : Tables.ALL) {
+                try (RowCursor rows = view.scan(table, new byte[0], null)) {
+                    while (rows.next()) {
+                        batch.put(table, rows.key(), rows.value());
+                    }
+                }
+            }
+        }
+        engine().commit(batch);
+    }
+
+    void start() throws Exception {
+        threads = new SteppedThreads();
+        threads.advanceTo(cluster.nanos);
+        network = cluster.links.network(id);
+        MemberConfig config = new MemberConfig(
+                "m" + id,
+                List.of("http://m" + id + ".test:2379"),
+                ClusterSettings.found(cluster.founders()),
+                WAL,
+                true,
+                -1,
+                1,
+                64 << 20,
+                Duration.ofMinutes(1),
+                NodeConfig.of(cluster.id, id).withRetention(1, 0, 64 << 20),
+                LessorConfig.of(1000),
+                WatchConfig.DEFAULT,
+                BufferLimits.DEFAULT,
+                ApplyConfig.DEFAULT,
+                PlainPasswords.CONFIG);
+        MemberEnvironment environment = new MemberEnvironment(
+                threads,
+                threads::nanoTime,
+                cluster.random,
+                disk,
+                (node, world, directory, options, machine, founding) ->
+                        RaftNode.start(node, world, directory, WAL_OPTIONS, machine, founding),
+                () -> 0,
+                network,
+                reason -> {},
+                new CommandFormat(cluster.commandFormat, CommandFormat.CURRENT.neededBy()));
+        RaftMember member = RaftMember.start(
+                config,
+                environment,
+                MemberStorage.open(engines, disk, Path.of("/snap"), false),
+                AutoCompaction.off(),
+                MemberObservers.NONE,
+                (reason, cause) -> {
+                    throw new AssertionError(reason, cause);
+                });
+        ports = new SteppedPorts(member, cluster);
+        unwrapper = new KeyringUnwrapper(
+                cluster.keys, KeyringUnwrapper.Settings.keepingFor(KeyringUnwrapper.Settings.FOREVER), () -> 0);
+        encryption = SteppedEncryption.create(ports, cluster.settings, unwrapper);
+        client = encryption.decorate(member);
+    }
+
+    /** Does one piece of work, if any is due. */
+    boolean step() {
+        boolean worked = threads.step(count -> 0);
+        SteppedUnwrapper.step(unwrapper);
+        return worked;
+    }
+
+    void kill() {
+        network.close();
+        encryption.close();
+        disk.killProcess();
+    }
+}

@@ -1,0 +1,103 @@
+package io.garboard.encryption.member;
+
+import com.google.protobuf.ByteString;
+import io.garboard.core.command.EncryptionState;
+import io.garboard.core.command.Reencryption;
+import io.garboard.encryption.keyring.Keyring;
+import java.io.IOException;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * The encryption state for rows that come from several backup files. Re-encryption rewrites rows in place without a
+ * revision, so each row is stored as it was when its file was written, whatever later files say. Needs no key.
+ */
+public final class RestoredEncryption {
+    private RestoredEncryption() {}
+
+    /**
+     * Returns a state under which the rows of all files are readable. If they differ in how they are encrypted, it
+     * restarts re-encryption, which the restored cluster then finishes.
+     *
+     * @param states of the files, oldest first
+     * @param revision the last restored revision
+     * @throws IOException if the rows belong to different keyrings
+     */
+    public static EncryptionState merge(List<EncryptionState> states, long revision) throws IOException {
+        EncryptionState last = states.get(states.size() - 1);
+        List<EncryptionState> encrypted =
+                states.stream().filter(state -> !state.getKeyring().isEmpty()).toList();
+        if (encrypted.isEmpty() || states.get(0).getReencryption().equals(last.getReencryption())) {
+            return last;
+        }
+        Keyring keyring = mergeKeyrings(encrypted);
+        Set<ByteString> former = new LinkedHashSet<>();
+        for (EncryptionState state : encrypted) {
+            former.addAll(state.getSecretPrefixesList());
+            former.addAll(state.getFormerPrefixesList());
+        }
+        last.getSecretPrefixesList().forEach(former::remove);
+        EncryptionState.Builder merged = last.toBuilder()
+                .setVersion(last.getVersion() + 1)
+                .setKeyring(ByteString.copyFrom(keyring.toBytes()))
+                .clearFormerPrefixes()
+                .addAllFormerPrefixes(former)
+                .clearForbiddenValueStarts()
+                .setPlainUntilRevision(revision)
+                .setReencryption(Reencryption.newBuilder()
+                        .setNumber(last.getReencryption().getNumber() + 1)
+                        .setEndRevision(revision));
+        keyring.inUse().forEach(epoch -> merged.addForbiddenValueStarts(KeyringAdminService.startOf(keyring, epoch)));
+        return merged.build();
+    }
+
+    /** The newest keyring, plus the retired epochs that earlier rows may need, each in its newest wrapping. */
+    private static Keyring mergeKeyrings(List<EncryptionState> states) throws IOException {
+        Keyring newest = parse(states.get(states.size() - 1));
+        Map<Integer, Keyring.Epoch> epochs = new TreeMap<>();
+        newest.epochs().forEach(epoch -> epochs.put(epoch.number(), epoch));
+
+        for (EncryptionState state : states) {
+            Keyring keyring = parse(state);
+            if (!keyring.id().equals(newest.id())) {
+                throw new IOException("encryption was turned off and on again after the full backup, so the rows need"
+                        + " two keyrings (" + keyring.id() + " and " + newest.id()
+                        + "). Restore a point before it was turned on again, or after the next full backup");
+            }
+            keyring.inUse().forEach(epoch -> epochs.put(epoch.number(), epoch));
+        }
+        return new Keyring(newest.id(), newest.generation() + 1, newest.activeEpoch(), List.copyOf(epochs.values()));
+    }
+
+    /** The id of the state's keyring; empty if it has none. */
+    public static String keyringId(EncryptionState state) {
+        Keyring keyring = MemberEncryption.keyringOf(state);
+        return keyring == null ? "" : keyring.id().toString();
+    }
+
+    /** The oldest epoch that the state's values may be of; 0 if it has no keyring. */
+    public static int oldestEpoch(EncryptionState state) {
+        return MemberEncryption.oldestEpoch(state);
+    }
+
+    /** Names the key encryption keys that a member needs to read the state's values. */
+    public static List<String> neededKeys(EncryptionState state) throws IOException {
+        return state.getKeyring().isEmpty()
+                ? List.of()
+                : parse(state).inUse().stream()
+                        .map(epoch -> "key " + epoch.keyId() + " of key service '" + epoch.provider() + "'")
+                        .distinct()
+                        .toList();
+    }
+
+    private static Keyring parse(EncryptionState state) throws IOException {
+        try {
+            return Keyring.parse(state.getKeyring().toByteArray());
+        } catch (Keyring.FormatException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+}

@@ -1,0 +1,83 @@
+package io.garboard.core.backup;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.garboard.core.command.BackupLineage;
+import io.garboard.core.command.BackupMark;
+import io.garboard.core.command.BackupTimeline;
+import io.garboard.core.storage.BufferedStorage;
+import io.garboard.core.storage.RowReader;
+import io.garboard.core.storage.Tables;
+import io.garboard.spi.storage.StorageException;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The replicated record of the backup files that were taken from this state. A member may continue a file only if it is
+ * recorded here: that proves the file captures a prefix of the member's own log. Confined to the apply loop.
+ */
+public final class LineageStore {
+    static final String ROW_KEY = "garboardBackupLineage";
+
+    private static final byte[] ROW = ROW_KEY.getBytes(US_ASCII);
+
+    /** Older timelines are found through the links in the backup store. */
+    public static final int TIMELINES_MAX = 64;
+
+    private final BufferedStorage storage;
+
+    public LineageStore(BufferedStorage storage) {
+        this.storage = storage;
+    }
+
+    /** Applies a mark. It took effect if its timeline is the last of the returned lineage. */
+    public BackupLineage apply(BackupMark mark) throws StorageException {
+        BackupLineage next = apply(read(), mark);
+        storage.put(Tables.META, ROW, next.toByteArray());
+        return next;
+    }
+
+    /** The lineage after a mark. */
+    public static BackupLineage apply(BackupLineage lineage, BackupMark mark) {
+        List<BackupTimeline> timelines = new ArrayList<>(lineage.getTimelinesList());
+        int last = timelines.size() - 1;
+        if (mark.getIndex() == 0) {
+            timelines.removeIf(timeline -> timeline.getIndex() == 0);
+            timelines.add(BackupTimeline.newBuilder().setId(mark.getTimeline()).build());
+        } else if (last >= 0 && timelines.get(last).getId().equals(mark.getTimeline())) {
+            BackupTimeline.Builder current = timelines.get(last).toBuilder();
+            current.setIndex(Math.max(current.getIndex(), mark.getIndex()));
+            if (!mark.getSha256().isEmpty()) {
+                current.setChangeIndex(mark.getIndex()).setChangeSha256(mark.getSha256());
+            }
+            timelines.set(last, current.build());
+        }
+        return BackupLineage.newBuilder()
+                .addAllTimelines(timelines.subList(Math.max(0, timelines.size() - TIMELINES_MAX), timelines.size()))
+                .build();
+    }
+
+    /** Records that all timelines so far belong to another log. */
+    public void markRestored() throws StorageException {
+        BackupLineage lineage = read();
+        if (lineage.getTimelinesCount() > 0) {
+            storage.put(Tables.META, ROW, restored(lineage).toByteArray());
+        }
+    }
+
+    static BackupLineage restored(BackupLineage lineage) {
+        BackupLineage.Builder next = lineage.toBuilder();
+        next.getTimelinesBuilderList().forEach(timeline -> timeline.setRestored(true));
+        return next.build();
+    }
+
+    private BackupLineage read() throws StorageException {
+        try (RowReader rows = storage.read()) {
+            byte[] row = rows.get(Tables.META, ROW);
+            return row == null ? BackupLineage.getDefaultInstance() : BackupLineage.parseFrom(row);
+        } catch (InvalidProtocolBufferException e) {
+            throw new StorageException(StorageException.Kind.CORRUPT, "the backup lineage cannot be decoded", e);
+        }
+    }
+}

@@ -1,0 +1,73 @@
+package io.garboard.core.backup;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import com.google.protobuf.ByteString;
+import io.garboard.core.command.BackupLineage;
+import io.garboard.core.command.EncryptionState;
+import io.garboard.core.encryption.EncryptionStore;
+import io.garboard.core.mvcc.StoredIndex;
+import io.garboard.core.service.SnapshotInfo;
+import io.garboard.core.storage.ChecksummedStorage;
+import io.garboard.core.storage.EngineView;
+import io.garboard.core.storage.Tables;
+import io.garboard.spi.storage.ReadView;
+import io.garboard.spi.storage.RowCursor;
+import io.garboard.spi.storage.StorageException;
+import io.garboard.spi.storage.Table;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.util.Objects;
+import java.util.Set;
+
+/** Reads the {@link SnapshotInfo} of an engine view. */
+final class SnapshotInfoReader {
+    /** Rows of the meta table that change while nothing that a restore gives back does. */
+    private static final Set<String> BOOKKEEPING =
+            Set.of("consistent_index", "term", Restore.FINISHED_COMPACTION, LineageStore.ROW_KEY);
+
+    private SnapshotInfoReader() {}
+
+    static SnapshotInfo read(EngineView engine) throws StorageException, IOException {
+        ReadView view = engine.view();
+        return new SnapshotInfo(
+                engine.applied().index(),
+                digest(view),
+                EncryptionState.parseFrom(meta(view, EncryptionStore.ROW_KEY)),
+                BackupLineage.parseFrom(meta(view, LineageStore.ROW_KEY)));
+    }
+
+    private static byte[] meta(ReadView view, String key) throws StorageException {
+        return Objects.requireNonNullElse(view.get(Tables.META, key.getBytes(US_ASCII)), new byte[0]);
+    }
+
+    /** Covers every row unless it is excluded, so that new kinds of state are backed up by default. */
+    private static ByteString digest(ReadView view) throws StorageException {
+        MessageDigest digest = PagePieces.sha256();
+        for (Table table : Restore.UNVERSIONED_TABLES) {
+            try (RowCursor rows = view.scan(table, new byte[0], null)) {
+                while (rows.next()) {
+                    byte[] key = rows.key();
+                    if (!table.equals(Tables.META) || !isBookkeeping(key)) {
+                        byte[] value = rows.value();
+                        digest.update(ByteBuffer.allocate(3 * Integer.BYTES)
+                                .putInt(table.id())
+                                .putInt(key.length)
+                                .putInt(value.length)
+                                .array());
+                        digest.update(key);
+                        digest.update(value);
+                    }
+                }
+            }
+        }
+        return ByteString.copyFrom(digest.digest());
+    }
+
+    private static boolean isBookkeeping(byte[] key) {
+        return ChecksummedStorage.isMark(key)
+                || StoredIndex.isPart(Tables.META, key)
+                || BOOKKEEPING.contains(new String(key, US_ASCII));
+    }
+}
