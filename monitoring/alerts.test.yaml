@@ -146,7 +146,7 @@ tests:
           - exp_labels: {severity: critical}
             exp_annotations:
               summary: 'What was written in the last 40m 0s is in no backup.'
-              runbook: operations.md#backups-by-themselves
+              runbook: backup-restore.md#monitoring
   - name: GarboardBackupUnproven
     interval: 1m
     input_series:
@@ -159,7 +159,7 @@ tests:
           - exp_labels: {severity: warning}
             exp_annotations:
               summary: 'No backup was restored as a test for 2d 2h 0m 0s.'
-              runbook: operations.md#backups-by-themselves
+              runbook: backup-restore.md#monitoring
   - name: GarboardBackupDiffers
     interval: 1m
     input_series:
@@ -172,7 +172,7 @@ tests:
           - exp_labels: {severity: critical, instance: m1}
             exp_annotations:
               summary: 'A backup that was restored as a test is not what m1 has. Everything is saved anew.'
-              runbook: operations.md#backups-by-themselves
+              runbook: backup-restore.md#monitoring
   - name: GarboardBackupUnreadable
     interval: 1m
     input_series:
@@ -185,7 +185,7 @@ tests:
           - exp_labels: {severity: critical, instance: m1}
             exp_annotations:
               summary: '2 files of the backup need a key that was retired.'
-              runbook: operations.md#backups-by-themselves
+              runbook: backup-restore.md#monitoring
   - name: GarboardBackupHasGap
     interval: 1m
     input_series:
@@ -197,5 +197,5 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: m1}
             exp_annotations:
-              summary: 'Some revisions cannot be restored: the store of the backups was away for too long.'
-              runbook: operations.md#backups-by-themselves
+              summary: 'Some revisions cannot be restored: the backup store was down for too long or lost files.'
+              runbook: backup-restore.md#monitoring

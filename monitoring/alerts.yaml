@@ -1,4 +1,4 @@
-# What etcd's own rules do not know of: import both. Each alert names the section of docs/operations.md that says what to do.
+# What etcd's own rules do not know of: import both. Each alert names the section under docs/ that says what to do.
 # Each cluster needs a job of its own. Thresholds are for the defaults: who saves changes less often than every some minutes
 # (--backup-config) raises that of GarboardBackupLate.
 # alerts.test.yaml has a case for each: promtool test rules alerts.test.yaml
@@ -78,29 +78,29 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'What was written in the last {{ $value | humanizeDuration }} is in no backup.'
-          runbook: operations.md#backups-by-themselves
+          runbook: backup-restore.md#monitoring
       - alert: GarboardBackupUnproven
         expr: time() - max by (job) (garboard_backup_proven_timestamp_seconds) > 172800
         for: 1h
         labels: {severity: warning}
         annotations:
           summary: 'No backup was restored as a test for {{ $value | humanizeDuration }}.'
-          runbook: operations.md#backups-by-themselves
+          runbook: backup-restore.md#monitoring
       - alert: GarboardBackupDiffers
         expr: increase(garboard_backup_failed_tests_total[1h]) > 0
         labels: {severity: critical}
         annotations:
           summary: 'A backup that was restored as a test is not what {{ $labels.instance }} has. Everything is saved anew.'
-          runbook: operations.md#backups-by-themselves
+          runbook: backup-restore.md#monitoring
       - alert: GarboardBackupUnreadable
         expr: garboard_backup_unreadable_files > 0
         labels: {severity: critical}
         annotations:
           summary: '{{ $value }} files of the backup need a key that was retired.'
-          runbook: operations.md#backups-by-themselves
+          runbook: backup-restore.md#monitoring
       - alert: GarboardBackupHasGap
         expr: increase(garboard_backup_gaps_total[1h]) > 0
         labels: {severity: warning}
         annotations:
-          summary: 'Some revisions cannot be restored: the store of the backups was away for too long.'
-          runbook: operations.md#backups-by-themselves
+          summary: 'Some revisions cannot be restored: the backup store was down for too long or lost files.'
+          runbook: backup-restore.md#monitoring

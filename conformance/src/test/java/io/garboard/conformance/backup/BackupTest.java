@@ -1,6 +1,7 @@
 package io.garboard.conformance.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.garboard.conformance.harness.Await;
@@ -181,6 +182,37 @@ class BackupTest {
                     .contains("after that")
                     .doesNotContain("undone");
         }
+    }
+
+    @Test
+    void anEmptiedMemberIsNotRestoredUnlessItIsChosen() throws Exception {
+        try (ServerProcess server = ServerProcess.launch(KIND, flag())) {
+            ServerMetrics metrics = new ServerMetrics(server);
+            new Etcdctl(server.endpoint()).insist("put", "a", "1");
+            awaitMetric(metrics, SAVED_REVISION, revision -> revision == 2);
+            server.kill();
+            server.deleteData();
+            server.start();
+            awaitMetric(metrics, SAVED_REVISION, revision -> revision == 1);
+        }
+        String target = directory.resolve("restored").toString();
+        String real = timelineUpTo(2);
+        String empty = timelineUpTo(1);
+        assertThatThrownBy(() -> backup("restore", "--data-dir", target))
+                .hasMessageContainingAll("--timeline", real, empty);
+        assertThat(backup("restore", "--data-dir", target, "--timeline", real)).contains("revision=2");
+
+        backup("supersede", "--timeline", empty, "--by", real);
+        assertThat(backup("restore", "--data-dir", target + "-again")).contains("revision=2");
+    }
+
+    private String timelineUpTo(long revision) throws Exception {
+        return backup("list")
+                .lines()
+                .filter(line -> line.contains(" to " + revision + " of ") && !line.endsWith("(replaced)"))
+                .map(line -> line.substring(line.lastIndexOf(' ') + 1))
+                .findFirst()
+                .orElseThrow();
     }
 
     /** The named member saves though another one leads, and as long as it is away, the leader does. */

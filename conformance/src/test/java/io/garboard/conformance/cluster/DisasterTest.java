@@ -162,7 +162,7 @@ class DisasterTest {
     }
 
     private static long restore(Path config, ServerProcess member, String everyone, long revision) throws Exception {
-        String said = Runbook.section("Everything lost, with backups in a store")
+        String said = Runbook.recovery("Restore from automatic backups")
                 .run(
                         Map.of("DATA", member.dataDirectory().toString(), "CLUSTER", everyone),
                         Map.of(

@@ -32,6 +32,11 @@ public final class Runbook {
         return section("operations.md", title);
     }
 
+    /** A section of the disaster recovery page. */
+    public static Runbook recovery(String title) throws IOException {
+        return section("disaster-recovery.md", title);
+    }
+
     /**
      * Reads the commands of a section.
      *

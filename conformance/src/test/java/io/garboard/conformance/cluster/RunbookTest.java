@@ -76,7 +76,7 @@ class RunbookTest {
                 member.kill();
                 member.deleteData();
             }
-            Runbook runbook = Runbook.section("Everything lost");
+            Runbook runbook = Runbook.recovery("Restore from a snapshot");
             for (ServerProcess member : cluster.members()) {
                 runbook.repeat(
                         Map.of("DATA", member.dataDirectory().toString(), "CLUSTER", everyone),
@@ -123,7 +123,7 @@ class RunbookTest {
             }
             assertThat(cluster.etcdctl().run("put", "before", "2").err()).contains("etcdserver: corrupt cluster");
 
-            Runbook runbook = Runbook.section("A member's data differs");
+            Runbook runbook = Runbook.recovery("Replace a corrupt member");
             String decimalId = Long.toUnsignedString(Long.parseUnsignedLong(hexId, 16));
             Map<String, String> all = Map.of("ALL", cluster.endpoints());
             assertThat(runbook.run(all, Map.of())).contains(decimalId).contains("CORRUPT");
@@ -205,7 +205,7 @@ class RunbookTest {
             etcdctl.insist("del", "--prefix", shop);
             Await.until(PATIENCE, live::logTail, () -> isSaved(store, 5));
 
-            Runbook runbook = Runbook.section("Something was deleted");
+            Runbook runbook = Runbook.recovery("Recover deleted objects");
             Map<String, String> files = Map.of("backup.yaml", config.toString());
             Map<String, String> beside = Map.of("127.0.0.1:12379", "127.0.0.1:" + ServerProcess.somePort());
             String tuesday = directory.resolve("tuesday").toString();

@@ -218,6 +218,24 @@ final class ControlPlane implements AutoCloseable {
         insist("POST", path, "application/json", object);
     }
 
+    /** Runs kubectl, which must succeed, and returns its standard output. */
+    String kubectl(String... arguments) throws IOException, InterruptedException {
+        List<String> command = new ArrayList<>(List.of(
+                "kubectl",
+                "--kubeconfig=" + directory.resolve("kubeconfig"),
+                "--cache-dir=" + directory.resolve("cache"),
+                "--request-timeout=3m"));
+        command.addAll(List.of(arguments));
+        Process process = new ProcessBuilder(command)
+                .redirectError(log("kubectl").toFile())
+                .start();
+        String out = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        if (process.waitFor() != 0) {
+            throw new IOException(Files.readString(log("kubectl")) + logs());
+        }
+        return out;
+    }
+
     /** A node that is ready and never looked at. */
     void addNode(String name) {
         create("/api/v1/nodes", "{\"metadata\":{\"name\":\"" + name + "\"}}");

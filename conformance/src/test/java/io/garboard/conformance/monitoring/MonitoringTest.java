@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 class MonitoringTest {
 
     private static final Path FILES = Binaries.repositoryRoot().resolve("monitoring");
-    private static final Pattern RUNBOOK = Pattern.compile("operations\\.md#(\\S+)");
+    private static final Pattern RUNBOOK = Pattern.compile("runbook: (\\S+)");
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)$");
 
     /** What etcd's own dashboard and rules look at, with the labels that they select or sum by. */
@@ -100,12 +100,14 @@ class MonitoringTest {
             assertThat(promtool.waitFor(2, TimeUnit.MINUTES)).isTrue();
             assertThat(promtool.exitValue()).as(Files.readString(output)).isZero();
         }
-        Set<String> headings = find(HEADING, Files.readString(FILES.resolveSibling("docs/operations.md"))).stream()
-                .map(heading -> heading.toLowerCase(Locale.ROOT)
-                        .replaceAll("[^a-z0-9 -]", "")
-                        .replace(' ', '-'))
-                .collect(Collectors.toSet());
-        assertThat(headings).containsAll(find(RUNBOOK, Files.readString(FILES.resolve("alerts.yaml"))));
+        for (String runbook : find(RUNBOOK, Files.readString(FILES.resolve("alerts.yaml")))) {
+            String[] link = runbook.split("#", 2);
+            assertThat(find(HEADING, Files.readString(FILES.resolveSibling("docs/" + link[0]))))
+                    .map(heading -> heading.toLowerCase(Locale.ROOT)
+                            .replaceAll("[^a-z0-9 -]", "")
+                            .replace(' ', '-'))
+                    .contains(link[1]);
+        }
     }
 
     private static Set<String> find(Pattern pattern, String text) {
