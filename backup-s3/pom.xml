@@ -17,7 +17,7 @@
       <groupId>io.garboard</groupId>
       <artifactId>api-spi</artifactId>
     </dependency>
-    <!-- The client for HTTP is the JDK's: the others bring networks of their own. -->
+    <!-- One HTTP client only: Apache's, which can abort a blocked write. -->
     <dependency>
       <groupId>software.amazon.awssdk</groupId>
       <artifactId>s3</artifactId>
@@ -30,15 +30,11 @@
           <groupId>software.amazon.awssdk</groupId>
           <artifactId>apache-client</artifactId>
         </exclusion>
-        <exclusion>
-          <groupId>software.amazon.awssdk</groupId>
-          <artifactId>apache5-client</artifactId>
-        </exclusion>
       </exclusions>
     </dependency>
     <dependency>
       <groupId>software.amazon.awssdk</groupId>
-      <artifactId>url-connection-client</artifactId>
+      <artifactId>apache5-client</artifactId>
     </dependency>
     <!-- Roles that a cluster or a profile gives; found by name. -->
     <dependency>
@@ -53,10 +49,6 @@
         <exclusion>
           <groupId>software.amazon.awssdk</groupId>
           <artifactId>apache-client</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>software.amazon.awssdk</groupId>
-          <artifactId>apache5-client</artifactId>
         </exclusion>
       </exclusions>
     </dependency>

@@ -1,37 +1,37 @@
 package io.garboard.backup.s3;
 
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import software.amazon.awssdk.core.ResponseInputStream;
 import software.amazon.awssdk.core.exception.SdkException;
+import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 
-/** Reads an object; where the connection breaks, it goes on from there with another one. */
+/** Reads an object, and resumes with a range request when the connection fails or ends early. */
 final class S3Download extends InputStream {
 
-    private static final int BREAKS_MAX = 5;
+    /** Counted since the last byte received, so that a large object gets through an unreliable network. */
+    private static final int RESUMES_MAX = 5;
 
     private final S3Store store;
     private final String key;
-    private InputStream content;
+    private final @Nullable String etag;
+    /** -1 if the server sent no Content-Length. */
+    private final long sizeBytes;
+
+    private ResponseInputStream<GetObjectResponse> content;
     private long position;
-    private int breaks;
-    /** Of the object as it was opened: it must be the same one after a break. */
-    private @Nullable String etag;
+    private boolean closed;
 
     S3Download(S3Store store, String key) throws IOException {
         this.store = store;
         this.key = key;
-        this.content = request();
-    }
-
-    private InputStream request() throws IOException {
-        var response = store.call(
-                key + " cannot be read", () -> store.client().getObject(request -> request.bucket(store.bucket())
-                        .key(key)
-                        .ifMatch(etag)
-                        .range(position == 0 ? null : "bytes=" + position + "-")));
-        etag = response.response().eTag();
-        return response;
+        this.content = store.call(key + " cannot be read", () -> store.client()
+                .getObject(request -> request.bucket(store.bucket()).key(key)));
+        this.etag = content.response().eTag();
+        this.sizeBytes = Objects.requireNonNullElse(content.response().contentLength(), -1L);
     }
 
     @Override
@@ -42,23 +42,64 @@ final class S3Download extends InputStream {
 
     @Override
     public int read(byte[] bytes, int offset, int length) throws IOException {
-        while (true) {
+        if (closed) {
+            throw new IOException(stopped() + "the stream is closed");
+        }
+        if (length == 0) {
+            return 0;
+        }
+        for (int resumes = 0; ; resumes++) {
             try {
                 int count = content.read(bytes, offset, length);
+                if (count < 0 && position < sizeBytes) {
+                    throw new EOFException("the response ended before byte " + sizeBytes);
+                }
                 position += Math.max(0, count);
                 return count;
             } catch (IOException | SdkException e) {
-                if (++breaks > BREAKS_MAX) {
-                    throw new IOException("S3 bucket " + store.bucket() + ": " + key + " breaks off: " + e, e);
+                close();
+                if (resumes == RESUMES_MAX || Thread.currentThread().isInterrupted()) {
+                    throw new IOException(stopped() + e + "; check the S3 server and the network", e);
                 }
-                content.close();
-                content = request();
+                resume();
             }
         }
     }
 
+    private void resume() throws IOException {
+        content = store.call(key + " cannot be resumed at byte " + position, () -> store.client()
+                .getObject(request -> request.bucket(store.bucket())
+                        .key(key)
+                        .ifMatch(etag)
+                        .range(position == 0 ? null : "bytes=" + position + "-")));
+        if (!isRemainder(content.response())) {
+            content.abort();
+            throw new IOException(stopped() + "the object changed, or the server ignores range requests; try again");
+        }
+        closed = false;
+    }
+
+    /** A server or proxy may ignore Range or If-Match, and its response must not be spliced in. */
+    private boolean isRemainder(GetObjectResponse response) {
+        String range = response.contentRange();
+        boolean atPosition = range != null
+                ? range.startsWith("bytes " + position + "-")
+                : position == 0 || Objects.equals(response.contentLength(), sizeBytes - position);
+        return atPosition && Objects.equals(etag, response.eTag());
+    }
+
+    private String stopped() {
+        return "S3 bucket " + store.bucket() + ": the download of " + key + " stopped at byte " + position + ": ";
+    }
+
     @Override
     public void close() throws IOException {
-        content.close();
+        closed = true;
+        if (position == sizeBytes) {
+            content.close();
+        } else {
+            // Closing would download the rest in order to reuse the connection.
+            content.abort();
+        }
     }
 }

@@ -3,10 +3,14 @@ package io.garboard.backup.s3;
 import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.file.NoSuchFileException;
 import java.util.List;
 import java.util.function.Supplier;
+import software.amazon.awssdk.core.exception.ApiCallTimeoutException;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
 
 /** Objects whose keys are a prefix and the name. Any thread. */
 record S3Store(S3Client client, String bucket, String prefix) implements BackupStore {
@@ -15,7 +19,12 @@ record S3Store(S3Client client, String bucket, String prefix) implements BackupS
     <T> T call(String what, Supplier<T> request) throws IOException {
         try {
             return request.get();
-        } catch (SdkException e) {
+        } catch (ApiCallTimeoutException e) {
+            throw new IOException(
+                    "S3 bucket " + bucket + ": " + what + ": the request timed out (" + e.rawMessage()
+                            + "); check the S3 server and the network, or raise store." + S3StoreProvider.CALL_TIMEOUT,
+                    e);
+        } catch (SdkException | UncheckedIOException e) {
             throw new IOException("S3 bucket " + bucket + ": " + what + ": " + e.getMessage(), e);
         }
     }
@@ -31,7 +40,16 @@ record S3Store(S3Client client, String bucket, String prefix) implements BackupS
 
     @Override
     public InputStream open(String name) throws IOException {
-        return new S3Download(this, key(name));
+        try {
+            return new S3Download(this, key(name));
+        } catch (IOException e) {
+            if (e.getCause() instanceof NoSuchKeyException) {
+                IOException missing = new NoSuchFileException(key(name), null, "no such object in S3 bucket " + bucket);
+                missing.initCause(e.getCause());
+                throw missing;
+            }
+            throw e;
+        }
     }
 
     @Override

@@ -4,6 +4,9 @@ import io.garboard.spi.backup.BackupStore;
 import io.garboard.spi.backup.BackupStoreProvider;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.InetSocketAddress;
+import java.net.Proxy;
+import java.net.ProxySelector;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,7 +27,9 @@ import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.exception.SdkException;
-import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
+import software.amazon.awssdk.http.SdkHttpClient;
+import software.amazon.awssdk.http.apache5.Apache5HttpClient;
+import software.amazon.awssdk.http.apache5.ProxyConfiguration;
 import software.amazon.awssdk.profiles.ProfileFile;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.S3Client;
@@ -44,9 +49,9 @@ public final class S3StoreProvider implements BackupStoreProvider {
     private static final String CA_FILE = "caFile";
     private static final String CREDENTIALS_FILE = "credentialsFile";
     private static final String PROFILE = "profile";
+    static final String CALL_TIMEOUT = "callTimeoutSeconds";
 
     private static final Duration CONNECT = Duration.ofSeconds(10);
-    private static final Duration SILENCE = Duration.ofSeconds(60);
 
     /**
      * More than the client keeps connections: servers close those that are idle, and each is tried before a new one is
@@ -61,7 +66,7 @@ public final class S3StoreProvider implements BackupStoreProvider {
 
     @Override
     public Set<String> options() {
-        return Set.of(BUCKET, PREFIX, REGION, ENDPOINT, PATH_STYLE, CA_FILE, CREDENTIALS_FILE, PROFILE);
+        return Set.of(BUCKET, PREFIX, REGION, ENDPOINT, PATH_STYLE, CA_FILE, CREDENTIALS_FILE, PROFILE, CALL_TIMEOUT);
     }
 
     @Override
@@ -77,20 +82,29 @@ public final class S3StoreProvider implements BackupStoreProvider {
     private static S3Client client(Map<String, String> options) throws IOException {
         String endpoint = options.getOrDefault(ENDPOINT, "");
         String region = options.getOrDefault(REGION, "");
+        URI target = uri(
+                endpoint.isEmpty()
+                        ? "https://s3." + (region.isEmpty() ? "" : region + ".") + "amazonaws.com"
+                        : endpoint);
+        // One call of the store makes up to two requests: the last part, then the completion of the upload.
+        Duration requestTimeout = callTimeout(options).dividedBy(2);
+        // Leaves time to retry on a new connection.
+        Duration socketTimeout = requestTimeout.dividedBy(3);
         S3ClientBuilder builder = S3Client.builder()
                 .credentialsProvider(credentials(options))
                 .forcePathStyle(pathStyle(options.get(PATH_STYLE), !endpoint.isEmpty()))
-                .httpClient(http(options.getOrDefault(CA_FILE, "")))
-                .overrideConfiguration(all -> all.retryStrategy(AwsRetryStrategy.standardRetryStrategy().toBuilder()
-                        .maxAttempts(ATTEMPTS)
-                        .build()))
+                .httpClientBuilder(http(options.getOrDefault(CA_FILE, ""), target, socketTimeout))
+                .overrideConfiguration(all -> all.apiCallTimeout(requestTimeout)
+                        .retryStrategy(AwsRetryStrategy.standardRetryStrategy().toBuilder()
+                                .maxAttempts(ATTEMPTS)
+                                .build()))
                 // A round trip less for each file.
                 .serviceConfiguration(s3 -> s3.expectContinueEnabled(false))
                 // Other makers' servers refuse what Amazon has added since.
                 .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
                 .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED);
         if (!endpoint.isEmpty()) {
-            builder.endpointOverride(uri(endpoint));
+            builder.endpointOverride(target);
         }
         if (!region.isEmpty() || !endpoint.isEmpty()) {
             builder.region(region.isEmpty() ? Region.US_EAST_1 : Region.of(region));
@@ -179,14 +193,40 @@ public final class S3StoreProvider implements BackupStoreProvider {
         }
     }
 
-    private static UrlConnectionHttpClient http(String caFile) throws IOException {
-        UrlConnectionHttpClient.Builder builder =
-                UrlConnectionHttpClient.builder().connectionTimeout(CONNECT).socketTimeout(SILENCE);
+    private static SdkHttpClient.Builder<?> http(String caFile, URI endpoint, Duration socketTimeout)
+            throws IOException {
+        Apache5HttpClient.Builder builder = Apache5HttpClient.builder()
+                .connectionTimeout(CONNECT)
+                .socketTimeout(socketTimeout)
+                .expectContinueEnabled(false)
+                .proxyConfiguration(proxy(endpoint));
         if (!caFile.isEmpty()) {
             TrustManagerFactory trust = trust(Path.of(caFile));
             builder.tlsTrustManagersProvider(trust::getTrustManagers);
         }
-        return (UrlConnectionHttpClient) builder.build();
+        return builder;
+    }
+
+    /** The SDK reads only {@code http.proxyHost} and HTTP_PROXY; the JVM's selector also knows {@code https.proxyHost}. */
+    private static ProxyConfiguration proxy(URI endpoint) {
+        ProxyConfiguration configured = ProxyConfiguration.builder().build();
+        Proxy selected = ProxySelector.getDefault().select(endpoint).get(0);
+        if (configured.host() == null
+                && selected.type() == Proxy.Type.HTTP
+                && selected.address() instanceof InetSocketAddress address) {
+            return ProxyConfiguration.builder()
+                    .endpoint(URI.create("http://" + address.getHostString() + ":" + address.getPort()))
+                    .build();
+        }
+        return configured;
+    }
+
+    private static Duration callTimeout(Map<String, String> options) throws IOException {
+        String seconds = options.getOrDefault(CALL_TIMEOUT, "360");
+        if (!seconds.matches("[1-9][0-9]{0,4}")) {
+            throw new IOException(CALL_TIMEOUT + ": '" + seconds + "' (expected: 1 to 99999)");
+        }
+        return Duration.ofSeconds(Long.parseLong(seconds));
     }
 
     private static TrustManagerFactory trust(Path caFile) throws IOException {

@@ -10,6 +10,7 @@ import io.garboard.tck.backup.BackupStoreTck;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Instant;
@@ -111,6 +112,19 @@ class S3StoreTest extends BackupStoreTck {
                 .hasMessageNotContaining("a-secret-alone");
     }
 
+    @Test
+    void aMissingObjectDiffersFromAMissingBucket() throws IOException {
+        Map<String, String> other = options();
+        other.put("bucket", "absent");
+        try (BackupStore store = open();
+                BackupStore absent = new S3StoreProvider().open(other)) {
+            assertThatThrownBy(() -> store.open("a"))
+                    .isInstanceOf(NoSuchFileException.class)
+                    .hasMessageContainingAll("clusters/prod/a", S3TestServer.BUCKET);
+            assertThatThrownBy(() -> absent.open("a")).isExactlyInstanceOf(IOException.class);
+        }
+    }
+
     /** After an outage, the same store goes on. */
     @Test
     void aServerMayGoAwayAndComeBack() throws IOException {
@@ -128,6 +142,24 @@ class S3StoreTest extends BackupStoreTck {
     void anAuthorityOfTheOperatorsIsTrusted() throws Exception {
         Path keyStore = directory.resolve("server.p12");
         Path certificate = directory.resolve("server.pem");
+        createCertificate(keyStore, certificate);
+        try (S3TestServer secure = S3TestServer.startTls(directory.resolve("secure"), keyStore, "changeit")) {
+            Map<String, String> options = options();
+            options.put("endpoint", secure.endpoint().toString());
+            try (BackupStore store = new S3StoreProvider().open(options)) {
+                assertThatThrownBy(store::list).isInstanceOf(IOException.class);
+            }
+            options.put("caFile", certificate.toString());
+            try (BackupStore store = new S3StoreProvider().open(options)) {
+                save(store, "a");
+                try (InputStream file = store.open("a")) {
+                    assertThat(file.readAllBytes()).containsExactly(1);
+                }
+            }
+        }
+    }
+
+    static void createCertificate(Path keyStore, Path certificate) throws IOException, InterruptedException {
         keytool(
                 "-genkeypair",
                 "-alias",
@@ -149,20 +181,6 @@ class S3StoreTest extends BackupStoreTck {
                 certificate.toString(),
                 "-keystore",
                 keyStore.toString());
-        try (S3TestServer secure = S3TestServer.startTls(directory.resolve("secure"), keyStore, "changeit")) {
-            Map<String, String> options = options();
-            options.put("endpoint", secure.endpoint().toString());
-            try (BackupStore store = new S3StoreProvider().open(options)) {
-                assertThatThrownBy(store::list).isInstanceOf(IOException.class);
-            }
-            options.put("caFile", certificate.toString());
-            try (BackupStore store = new S3StoreProvider().open(options)) {
-                save(store, "a");
-                try (InputStream file = store.open("a")) {
-                    assertThat(file.readAllBytes()).containsExactly(1);
-                }
-            }
-        }
     }
 
     private static void keytool(String... arguments) throws IOException, InterruptedException {
@@ -190,7 +208,8 @@ class S3StoreTest extends BackupStoreTck {
 
     @Test
     void aWrongOptionIsNamed() {
-        for (String option : List.of("bucket", "endpoint", "pathStyle", "caFile", "credentialsFile")) {
+        for (String option :
+                List.of("bucket", "endpoint", "pathStyle", "caFile", "credentialsFile", "callTimeoutSeconds")) {
             Map<String, String> options = options();
             options.put(option, option.equals("bucket") ? "" : "nonsense");
             assertThatThrownBy(() -> new S3StoreProvider().open(options))
