@@ -16,6 +16,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Wraps by encrypt, decrypt and rewrap of a transit key. What is stored is Vault's own text, {@code vault:vN:…}. The key id
@@ -32,16 +33,16 @@ final class VaultKeyService implements KeyEncryptionService {
     private final String mount;
     private final String keyName;
     private final boolean derived;
-    private final VaultToken.Renewal renewal;
+    private final @Nullable TokenRenewal renewal;
 
     private volatile boolean closed;
 
-    VaultKeyService(VaultClient client, String mount, String keyName, boolean derived, boolean renewToken) {
+    VaultKeyService(VaultClient client, String mount, String keyName, boolean derived, @Nullable TokenRenewal renewal) {
         this.client = client;
         this.mount = mount;
         this.keyName = keyName;
         this.derived = derived;
-        this.renewal = new VaultToken.Renewal(client, renewToken, System::nanoTime);
+        this.renewal = renewal;
     }
 
     @Override
@@ -167,7 +168,7 @@ final class VaultKeyService implements KeyEncryptionService {
     @Override
     public KeyServiceStatus check() throws KeyServiceException {
         checkOpen();
-        String token = renewal.renewIfDue();
+        String token = renewal == null ? "" : renewal.renewIfDue();
         Answer answer = good("reading", client.get(mount + "/keys/" + keyName), REFUSED);
         long latest = VaultJson.number(answer.body(), "data", "latest_version").orElse(0L);
         if (latest < 1) {
@@ -189,6 +190,9 @@ final class VaultKeyService implements KeyEncryptionService {
     @Override
     public void close() {
         closed = true;
+        if (renewal != null) {
+            renewal.close();
+        }
     }
 
     @Override

@@ -67,12 +67,17 @@ public final class VaultKeyServiceProvider implements KeyEncryptionServiceProvid
                 token,
                 path(options, CA_FILE),
                 config.timeoutMillis());
-        return new VaultKeyService(
+        TokenRenewal renewal = options.flag(RENEW_TOKEN) ? new TokenRenewal(client, token, System::nanoTime) : null;
+        VaultKeyService service = new VaultKeyService(
                 client,
                 matching(options, MOUNT, "[A-Za-z0-9_-][A-Za-z0-9._-]*(/[A-Za-z0-9_-][A-Za-z0-9._-]*)*"),
                 matching(options, KEY_NAME, "[A-Za-z0-9_-][A-Za-z0-9._-]*"),
                 options.flag(DERIVED),
-                options.flag(RENEW_TOKEN));
+                renewal);
+        if (renewal != null) {
+            renewal.start();
+        }
+        return service;
     }
 
     private static URI address(KeyServiceOptions options) throws KeyServiceException {

@@ -98,6 +98,12 @@ final class FakeVault implements KeyServiceFixture {
         tokenSeconds = seconds;
     }
 
+    synchronized void awaitRequests(int count) throws InterruptedException {
+        while (requests.size() < count) {
+            wait();
+        }
+    }
+
     synchronized List<String> requests() {
         return List.copyOf(requests);
     }
@@ -179,6 +185,7 @@ final class FakeVault implements KeyServiceFixture {
     private synchronized Reply reply(HttpExchange exchange, String body) {
         String request = exchange.getRequestMethod() + " " + exchange.getRequestURI();
         requests.add(request);
+        notifyAll();
         if (reply != null) {
             return reply;
         }

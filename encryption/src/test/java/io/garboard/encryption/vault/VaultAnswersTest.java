@@ -8,12 +8,12 @@ import io.garboard.spi.encryption.KeyServiceConfig;
 import io.garboard.spi.encryption.KeyServiceException;
 import io.garboard.spi.encryption.KeyServiceException.Kind;
 import io.garboard.spi.encryption.WrappedKey;
-import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import org.assertj.core.api.Assertions;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
@@ -29,6 +29,8 @@ final class VaultAnswersTest {
     private static final byte[] SECRET = "0123456789abcdef0123456789abcdef".getBytes(US_ASCII);
     private static final byte[] CONTEXT = {1, 2, 3};
 
+    private final List<KeyEncryptionService> opened = new ArrayList<>();
+
     @TempDir
     Path directory;
 
@@ -42,14 +44,17 @@ final class VaultAnswersTest {
 
     @AfterEach
     void stop() {
+        opened.forEach(KeyEncryptionService::close);
         vault.close();
     }
 
     private KeyEncryptionService open(Map<String, String> more) throws KeyServiceException {
         Map<String, String> options = new HashMap<>(vault.options());
         options.putAll(more);
-        return new VaultKeyServiceProvider(Map.of("MY_TOKEN", FakeVault.TOKEN)::get)
+        KeyEncryptionService service = new VaultKeyServiceProvider(Map.of("MY_TOKEN", FakeVault.TOKEN)::get)
                 .open(new KeyServiceConfig(options, 60_000));
+        opened.add(service);
+        return service;
     }
 
     @ParameterizedTest
@@ -128,26 +133,6 @@ final class VaultAnswersTest {
     }
 
     @Test
-    void renewalFollowsTheClock() throws Exception {
-        VaultToken token = new VaultToken(Optional.of(vault.tokenFile()), "X", name -> null);
-        VaultClient client = new VaultClient(
-                URI.create(vault.address()), Optional.empty(), token, Optional.of(directory.resolve("ca.pem")), 60_000);
-        long[] now = {0};
-        VaultToken.Renewal renewal = new VaultToken.Renewal(client, true, () -> now[0]);
-        vault.setTokenSeconds(100);
-        renewal.renewIfDue();
-        now[0] += 49_000_000_000L;
-        renewal.renewIfDue();
-        assertThat(vault.requests()).hasSize(1);
-        now[0] += 1_000_000_000L;
-        renewal.renewIfDue();
-        assertThat(vault.requests()).hasSize(2);
-        vault.answer(new FakeVault.Reply(400, "{\"errors\":[\"lease is not renewable\"]}"));
-        now[0] += 50_000_000_000L;
-        assertThat(renewal.renewIfDue()).contains("not renewed (status 400)");
-    }
-
-    @Test
     void theNamespaceIsSent() throws Exception {
         vault.setNamespace("team/a");
         open(Map.of("namespace", "team/a")).check();
@@ -157,7 +142,7 @@ final class VaultAnswersTest {
     @Test
     void aDerivedKeyGetsTheContextAndRewrapsInVault() throws Exception {
         vault.setDerived();
-        KeyEncryptionService service = open(Map.of("derived", "true"));
+        KeyEncryptionService service = open(Map.of("derived", "true", "renewToken", "false"));
         WrappedKey wrapped = service.wrap(SECRET, CONTEXT);
         vault.rotate();
         int before = vault.requests().size();

@@ -1,0 +1,124 @@
+package io.garboard.encryption.vault;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.garboard.spi.encryption.KeyServiceException;
+import java.util.Arrays;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Renews the Vault token at half its TTL, whether or not the key service is in use. Thread-safe. */
+final class TokenRenewal implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(TokenRenewal.class);
+
+    private static final byte[] EMPTY_OBJECT = "{}".getBytes(US_ASCII);
+    private static final long RETRY_SECONDS_MAX = 60;
+    private static final long INTERVAL_SECONDS_MAX = 3600;
+
+    private final VaultClient client;
+    private final VaultToken token;
+    private final LongSupplier nanoTime;
+    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(task -> {
+        Thread thread = new Thread(task, "vault-token-renewal");
+        thread.setDaemon(true);
+        return thread;
+    });
+
+    // Guarded by this.
+    private String scheduledToken = "";
+    private long dueNanos;
+    private long ttlSeconds;
+    private long retrySeconds;
+    private String status = "";
+    private String lastWarning = "";
+
+    TokenRenewal(VaultClient client, VaultToken token, LongSupplier nanoTime) {
+        this.client = client;
+        this.token = token;
+        this.nanoTime = nanoTime;
+    }
+
+    /** Polls every second, because the token file may be replaced by one with a shorter TTL. */
+    void start() {
+        var unused = timer.scheduleWithFixedDelay(this::poll, 1, 1, TimeUnit.SECONDS);
+    }
+
+    private void poll() {
+        try {
+            renewIfDue();
+        } catch (KeyServiceException | RuntimeException e) {
+            warn("was not renewed, retrying: " + e.getMessage());
+        }
+    }
+
+    /** Returns the state of the token, to append to the status of the service. */
+    String renewIfDue() throws KeyServiceException {
+        String current = token.read();
+        synchronized (this) {
+            if (!current.equals(scheduledToken)) {
+                scheduledToken = current;
+                ttlSeconds = 0;
+                retrySeconds = 0;
+            } else if (nanoTime.getAsLong() - dueNanos < 0) {
+                return status;
+            }
+            // The backoff leaves room for several attempts in the second half of the TTL.
+            retrySeconds = clamp(
+                    2 * retrySeconds,
+                    ttlSeconds == 0 ? RETRY_SECONDS_MAX : Math.min(RETRY_SECONDS_MAX, ttlSeconds / 10));
+            long delaySeconds = retrySeconds;
+            try {
+                if (renew()) {
+                    retrySeconds = 0;
+                    delaySeconds = ttlSeconds == 0 ? INTERVAL_SECONDS_MAX : clamp(ttlSeconds / 2, INTERVAL_SECONDS_MAX);
+                }
+            } finally {
+                dueNanos = nanoTime.getAsLong() + TimeUnit.SECONDS.toNanos(delaySeconds);
+            }
+            return status;
+        }
+    }
+
+    private static long clamp(long seconds, long max) {
+        return Math.max(1, Math.min(seconds, max));
+    }
+
+    private boolean renew() throws KeyServiceException {
+        status = "; its token is not renewed (no response)";
+        VaultClient.Answer answer = client.post("auth/token/renew-self", EMPTY_OBJECT);
+        long granted = VaultJson.number(answer.body(), "auth", "lease_duration").orElse(0L);
+        // The response repeats the token.
+        Arrays.fill(answer.body(), (byte) 0);
+        if (answer.status() != 200) {
+            status = "; its token is not renewed (status " + answer.status() + ")";
+            warn("was not renewed (status " + answer.status() + "): check that Vault is unsealed and the token is valid"
+                    + " and renewable, or set renewToken: false");
+            return false;
+        }
+        if (granted > 0 && granted < ttlSeconds) {
+            warn("is reaching its maximum TTL: replace it, preferably with a periodic token");
+        } else {
+            lastWarning = "";
+        }
+        ttlSeconds = granted;
+        status = granted == 0 ? "; its token does not end" : "; its token was renewed for " + granted + " s";
+        return true;
+    }
+
+    private synchronized void warn(String warning) {
+        if (!warning.equals(lastWarning) && !timer.isShutdown()) {
+            LOG.warn("the token for {} {}", client.name(), warning);
+        }
+        lastWarning = warning;
+    }
+
+    @Override
+    public void close() {
+        timer.shutdownNow();
+    }
+}
