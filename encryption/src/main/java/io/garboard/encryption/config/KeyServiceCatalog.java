@@ -104,7 +104,10 @@ public final class KeyServiceCatalog {
                         KeyServiceException.Kind.REFUSED,
                         "unknown key service provider '" + settings.provider() + "' (known: "
                                 + String.join(", ", names()) + ")"));
-        return provider.open(
+        KeyEncryptionService service = provider.open(
                 new KeyServiceConfig(settings.options(), settings.timeout().toMillis()));
+        // A call may make several requests, and the service's own timeout gives the better message.
+        return new TimedKeyService(
+                service, provider.name(), settings.timeout().multipliedBy(4).plusSeconds(10));
     }
 }

@@ -1,0 +1,135 @@
+package io.garboard.spi.deadline;
+
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/**
+ * Puts a deadline on calls that may ignore interrupts, such as I/O on a dead NFS mount, by running them on other threads.
+ * A call that times out keeps its thread until it returns. While {@value #STUCK_MAX} threads are stuck, no new worker is
+ * started. Thread-safe.
+ */
+public final class TimedCalls {
+
+    static final int STUCK_MAX = 16;
+
+    /** How long to wait for the cleanup after a timeout or an interrupt. */
+    private static final Duration GRACE = Duration.ofSeconds(1);
+
+    private final String threadName;
+
+    /** Guarded by this. */
+    private final Set<ExecutorService> stuck = new HashSet<>();
+
+    /** One for each store or service, so that one that hangs does not block the others. */
+    public TimedCalls(String threadName) {
+        this.threadName = threadName;
+    }
+
+    /**
+     * Returns a new worker, which the caller must finish.
+     *
+     * @throws TimeoutException if too many threads are stuck
+     */
+    public synchronized Worker worker() throws TimeoutException {
+        stuck.removeIf(ExecutorService::isTerminated);
+        if (stuck.size() >= STUCK_MAX) {
+            throw new TimeoutException(stuck.size() + " earlier calls timed out and are still blocked");
+        }
+        return new Worker();
+    }
+
+    private synchronized void markStuck(ExecutorService thread) {
+        stuck.add(thread);
+    }
+
+    /** Runs the calls on one resource in order, on one thread. Used by one thread at a time. */
+    public final class Worker {
+
+        private final ExecutorService thread = Executors.newSingleThreadExecutor(task -> {
+            Thread daemon = new Thread(task, threadName);
+            daemon.setDaemon(true);
+            return daemon;
+        });
+        private boolean abandoned;
+
+        private Worker() {}
+
+        /**
+         * Runs a call and rethrows what it throws. After a timeout or an interrupt the state of the resource is unknown, so
+         * every further call fails.
+         *
+         * @param checked the checked exception that the call declares
+         */
+        public <T, E extends Exception> T call(Duration timeout, Class<E> checked, Callable<T> call)
+                throws E, TimeoutException, InterruptedException {
+            if (abandoned) {
+                throw new TimeoutException("an earlier call timed out or was interrupted");
+            }
+            Future<T> result = thread.submit(call);
+            try {
+                return await(result, timeout, checked);
+            } finally {
+                result.cancel(true);
+            }
+        }
+
+        /** Ends the thread once its call returns. */
+        public void finish() {
+            thread.shutdown();
+        }
+
+        /** Ends the thread after a cleanup, which runs even if it has to wait for a stuck call. */
+        public <E extends Exception> void finish(Duration timeout, Class<E> checked, AutoCloseable cleanup)
+                throws E, TimeoutException, InterruptedException {
+            Future<?> result = thread.submit(() -> {
+                cleanup.close();
+                return true;
+            });
+            finish();
+            boolean interrupted = Thread.interrupted();
+            try {
+                await(result, abandoned || interrupted ? GRACE : timeout, checked);
+            } finally {
+                if (interrupted) {
+                    Thread.currentThread().interrupt();
+                }
+            }
+        }
+
+        private <T, E extends Exception> T await(Future<T> result, Duration timeout, Class<E> checked)
+                throws E, TimeoutException, InterruptedException {
+            try {
+                return result.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+            } catch (TimeoutException e) {
+                abandon();
+                throw new TimeoutException("timed out after " + timeout.toMillis() + " ms");
+            } catch (InterruptedException e) {
+                abandon();
+                throw e;
+            } catch (ExecutionException e) {
+                Throwable cause = Objects.requireNonNull(e.getCause());
+                if (checked.isInstance(cause)) {
+                    throw checked.cast(cause);
+                }
+                if (cause instanceof Error error) {
+                    throw error;
+                }
+                throw cause instanceof RuntimeException unchecked ? unchecked : new IllegalStateException(cause);
+            }
+        }
+
+        private void abandon() {
+            abandoned = true;
+            markStuck(thread);
+        }
+    }
+}

@@ -1,0 +1,5 @@
+/** Deadlines for calls into backup stores and key services. */
+@NullMarked
+package io.garboard.spi.deadline;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package io.garboard.spi.deadline;
+
+import org.jspecify.annotations.NullMarked;
