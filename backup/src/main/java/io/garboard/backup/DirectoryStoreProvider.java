@@ -6,11 +6,15 @@ import io.garboard.spi.storage.StorageFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -71,19 +75,41 @@ public final class DirectoryStoreProvider implements BackupStoreProvider {
 
         @Override
         public InputStream open(String name) throws IOException {
-            return Files.newInputStream(directory.resolve(name));
+            try {
+                return Files.newInputStream(directory.resolve(name));
+            } catch (NoSuchFileException e) {
+                // An unmounted share is an outage, not a lost file.
+                if (!Files.isDirectory(directory)) {
+                    throw new IOException(
+                            name + " cannot be read: there is no directory " + directory
+                                    + "; check the path and its mount",
+                            e);
+                }
+                throw e;
+            }
         }
 
         @Override
         public List<StoredFile> list() throws IOException {
+            List<StoredFile> stored = new ArrayList<>();
             try (Stream<Path> files = Files.list(directory)) {
-                return files.filter(file -> !file.toString().endsWith(UNFINISHED) && Files.isRegularFile(file))
-                        .map(file -> new StoredFile(
-                                String.valueOf(file.getFileName()),
-                                file.toFile().length()))
-                        .sorted(Comparator.comparing(StoredFile::name))
-                        .toList();
+                for (Path file : files.filter(file -> !file.toString().endsWith(UNFINISHED))
+                        .toList()) {
+                    // Files.isRegularFile would turn an I/O error into a missing file.
+                    try {
+                        BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);
+                        if (attributes.isRegularFile()) {
+                            stored.add(new StoredFile(String.valueOf(file.getFileName()), attributes.size()));
+                        }
+                    } catch (NoSuchFileException e) {
+                        // Deleted during the listing.
+                    }
+                }
+            } catch (UncheckedIOException e) {
+                throw new IOException(directory + " cannot be listed: " + e.getMessage(), e);
             }
+            stored.sort(Comparator.comparing(StoredFile::name));
+            return List.copyOf(stored);
         }
 
         @Override

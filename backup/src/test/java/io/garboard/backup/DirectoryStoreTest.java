@@ -1,6 +1,7 @@
 package io.garboard.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.garboard.spi.backup.BackupStore;
 import io.garboard.spi.backup.BackupStore.NewFile;
@@ -9,6 +10,7 @@ import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
@@ -70,6 +72,22 @@ class DirectoryStoreTest extends BackupStoreTck {
                 .isTrue();
         store.create("b").close();
         assertThat(files()).isEmpty();
+    }
+
+    @Test
+    void aMissingFileDiffersFromAMissingDirectory() throws IOException {
+        assertThatThrownBy(() -> store.open("a")).isInstanceOf(NoSuchFileException.class);
+        Files.delete(directory);
+        assertThatThrownBy(() -> store.open("a"))
+                .isExactlyInstanceOf(IOException.class)
+                .hasMessageContaining("mount");
+    }
+
+    @Test
+    void aFileThatCannotBeExaminedFailsTheListing() throws IOException {
+        Path loop = Files.createSymbolicLink(directory.resolve("loop"), Path.of("loop"));
+        assertThatThrownBy(store::list).isInstanceOf(IOException.class).hasMessageContaining("loop");
+        Files.delete(loop);
     }
 
     private List<File> files() {
