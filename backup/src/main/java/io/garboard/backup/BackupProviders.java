@@ -21,8 +21,8 @@ public final class BackupProviders {
     /** Those that configurations may name; of two with one name, the first. */
     public BackupProviders(Collection<BackupStoreProvider> stores, KeyServiceCatalog keyServices) {
         this.stores = stores.stream()
-                .collect(
-                        Collectors.toMap(BackupStoreProvider::name, store -> store, (one, other) -> one, TreeMap::new));
+                .collect(Collectors.toMap(
+                        BackupStoreProvider::name, TimedStoreProvider::new, (one, other) -> one, TreeMap::new));
         this.keyServices = keyServices;
     }
 
