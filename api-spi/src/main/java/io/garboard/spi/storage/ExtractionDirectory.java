@@ -32,14 +32,14 @@ public final class ExtractionDirectory implements AutoCloseable {
         inStorage.close();
         if (Files.getFileStore(storageDirectory).getUsableSpace() >= ROOM_BYTES) {
             Files.createDirectory(inStorage.path);
-            if (inStorage.allowsExecution()) {
+            if (allowsExecution(inStorage.path)) {
                 return inStorage;
             }
             inStorage.close();
         }
         Path parent = Path.of(System.getProperty("java.io.tmpdir", "/tmp"));
         ExtractionDirectory temporary = new ExtractionDirectory(Files.createTempDirectory(parent, "garboard-"));
-        if (temporary.allowsExecution()) {
+        if (allowsExecution(temporary.path)) {
             return temporary;
         }
         temporary.close();
@@ -47,8 +47,8 @@ public final class ExtractionDirectory implements AutoCloseable {
                 + " set -Djava.io.tmpdir to a directory that is not mounted noexec");
     }
 
-    private boolean allowsExecution() throws IOException {
-        Path probe = Files.createFile(path.resolve("probe"));
+    static boolean allowsExecution(Path directory) throws IOException {
+        Path probe = Files.createTempFile(directory, "garboard-", ".probe");
         // The answer is no for every file on a noexec mount, whatever its mode.
         boolean isExecutable = probe.toFile().setExecutable(true) && Files.isExecutable(probe);
         Files.delete(probe);

@@ -9,6 +9,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.Optional;
 
 /** What a backend does with files beside its engine, and the JDK does not do right away. */
 public final class StorageFiles {
@@ -83,6 +85,26 @@ public final class StorageFiles {
 
     public static void forgetFailedForce(Path directory) throws IOException {
         Files.deleteIfExists(directory.resolve(FORCE_FAILED));
+    }
+
+    /**
+     * The first of {@code candidates} from which the system would load a native library: it is writable and not mounted
+     * noexec. One that does not exist is created.
+     *
+     * @deprecated use {@link ExtractionDirectory}, which also removes the extracted files
+     */
+    @Deprecated
+    public static Optional<Path> firstExecutable(List<Path> candidates) {
+        for (Path directory : candidates) {
+            try {
+                if (ExtractionDirectory.allowsExecution(Files.createDirectories(directory))) {
+                    return Optional.of(directory);
+                }
+            } catch (IOException e) {
+                // Not writable: try the next.
+            }
+        }
+        return Optional.empty();
     }
 
     /** Lets nobody but the owner read or write {@code file}, where the file system knows of owners. */
