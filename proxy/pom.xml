@@ -24,6 +24,7 @@
     <dependency>
       <groupId>io.garboard</groupId>
       <artifactId>console</artifactId>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.garboard</groupId>

@@ -1,12 +1,11 @@
 package io.garboard.proxy;
 
-import io.garboard.console.ConsoleService;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.Member;
 import io.garboard.encryption.member.KeyringAdminService;
 import io.garboard.encryption.member.MemberEncryption;
+import io.garboard.proxy.api.ApiExtension;
 import io.garboard.proxy.api.BackupRequests;
-import io.garboard.proxy.api.ConsoleMethods;
 import io.garboard.proxy.api.ServedMethods;
 import io.garboard.proxy.call.ActiveCalls;
 import io.garboard.proxy.call.Callers;
@@ -72,7 +71,7 @@ public final class ProxyServer {
             MetricsRegistry metrics,
             @Nullable MemberEncryption encryption,
             BackupRequests.@Nullable Operation backupNow,
-            @Nullable ConsoleService console) {
+            @Nullable ApiExtension console) {
         this.config = config;
         MemberMeters memberMeters = new MemberMeters(metrics.meters(), member, config.versions());
         metrics.beforeScrape(memberMeters::refresh);
@@ -80,13 +79,13 @@ public final class ProxyServer {
         GrpcMetrics grpcMetrics = new GrpcMetrics(metrics.meters(), config.extensiveMetrics());
         this.calls = new ActiveCalls(member, grpcMetrics, TimeUnit.MILLISECONDS.toNanos(config.warnUnaryMillis()));
         Methods methods = new Methods(calls, grpcMetrics);
-        KvService kv = console == null ? member.kv() : console.metered(member.kv());
+        KvService kv = console == null ? member.kv() : console.decorate(member.kv());
         ServedMethods.bind(methods, member, kv, config.limits(), metrics.durations(), keyring);
         if (backupNow != null) {
             BackupRequests.bind(methods, member.auth(), backupNow);
         }
         if (console != null) {
-            ConsoleMethods.bind(methods, console);
+            console.bind(methods);
         }
         Callers callers = new Callers(keyring == null ? Set.of() : keyring.administrators());
         int maxMessageBytes = config.limits().maxMessageBytes();

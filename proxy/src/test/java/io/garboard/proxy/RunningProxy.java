@@ -6,6 +6,7 @@ import com.linecorp.armeria.client.grpc.GrpcClientBuilder;
 import com.linecorp.armeria.client.grpc.GrpcClients;
 import com.linecorp.armeria.common.AggregatedHttpResponse;
 import io.garboard.console.ConsoleService;
+import io.garboard.console.wire.ConsoleGrpc;
 import io.garboard.proxy.fake.FakeMember;
 import io.garboard.proxy.metrics.MetricsRegistry;
 import io.garboard.proxy.transport.EventLoops;
@@ -39,7 +40,13 @@ final class RunningProxy implements AutoCloseable {
                 .clientUrls(List.of(ListenUrl.parse("http://127.0.0.1:0")))
                 .metricsUrls(List.of(ListenUrl.parse("http://127.0.0.1:0")));
         server = new ProxyServer(
-                settings.apply(config).build(), EventLoops.ofProxy(), member, metrics, null, null, console);
+                settings.apply(config).build(),
+                EventLoops.ofProxy(),
+                member,
+                metrics,
+                null,
+                null,
+                methods -> methods.unary(ConsoleGrpc.getTrafficMethod(), request -> true, console::traffic));
         try {
             server.start();
         } catch (IOException e) {

@@ -7,7 +7,6 @@ import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.file.FileService;
-import io.garboard.console.ConsoleService;
 import io.garboard.proxy.AccessRules;
 import io.garboard.proxy.ListenUrl;
 import io.garboard.proxy.http.AccessControl;
@@ -52,7 +51,7 @@ public final class ConsolePages {
 
     /** Adds everything to a server that serves nothing else. */
     public void install(ServerBuilder server) {
-        ClassLoader resources = ConsoleService.class.getClassLoader();
+        ClassLoader resources = ConsolePages.class.getClassLoader();
         server.serviceUnder("/v3/", new AccessControl(this::ask, access));
         server.serviceUnder("/lib/", page(FileService.of(resources, LIBRARY)));
         server.serviceUnder("/", page(FileService.of(resources, PAGES)));

@@ -90,7 +90,7 @@ public final class MemberAssembly implements ServerAssembly {
                     metrics,
                     encryption.encryption(),
                     backup::now,
-                    console);
+                    new ConsoleMethods(console));
             // Probes must find a member that waits for a majority, however long that takes.
             proxy.startMetrics();
             awaitReady(member);

@@ -199,6 +199,14 @@ class ModuleArrowsTest {
             .resideInAnyPackage(STORAGE_SPI, SERVER);
 
     @ArchTest
+    static final ArchRule theServerJoinsTheProxyToWhatOperatorsUse = noClasses()
+            .that()
+            .resideInAPackage(PROXY)
+            .should()
+            .dependOnClassesThat()
+            .resideInAnyPackage(CONSOLE, MIGRATION, BACKUP);
+
+    @ArchTest
     static final ArchRule aCallDoesNotKnowHowItIsFramed = noClasses()
             .that()
             .resideInAPackage("io.garboard.proxy.call..")
