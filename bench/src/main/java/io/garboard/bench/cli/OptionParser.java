@@ -4,38 +4,74 @@ import io.garboard.bench.server.ServerKind;
 import io.garboard.bench.workload.Workload;
 import io.garboard.bench.workload.Workloads;
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.stream.Stream;
+import picocli.CommandLine;
+import picocli.CommandLine.Option;
 
-/** Reads {@code --flag value} and {@code --flag=value}. */
+/** The benchmark's flags; {@link HelpText} describes them. */
 final class OptionParser {
+    private static final String COMMA = "\\s*,\\s*";
 
-    private static final Set<String> SWITCHES = Set.of("--help", "-h", "--tls");
-    private static final Set<String> FLAGS = Set.of(
-            "--server",
-            "--compare",
-            "--endpoints",
-            "--workload",
-            "--in-flight",
-            "--value-size",
-            "--members",
-            "--backend",
-            "--jdk",
-            "--runs",
-            "--warm-up-ms",
-            "--duration-ms",
-            "--scale",
-            "--seed",
-            "--dir",
-            "--json",
-            "--markdown",
-            "--svg");
+    @Option(names = {"--help", "-h"})
+    boolean help;
 
-    private final Map<String, String> values = new LinkedHashMap<>();
+    @Option(names = "--tls")
+    boolean tls;
+
+    @Option(names = "--server")
+    String server = "";
+
+    @Option(names = "--compare")
+    String compare = "";
+
+    @Option(names = "--endpoints")
+    String endpoints = "";
+
+    @Option(names = "--workload", split = COMMA)
+    List<String> workloads = new ArrayList<>();
+
+    @Option(names = "--in-flight", split = COMMA)
+    List<Integer> inFlight = new ArrayList<>();
+
+    @Option(names = "--value-size", split = COMMA, defaultValue = "1024")
+    List<Integer> valueSizes = new ArrayList<>();
+
+    @Option(names = "--members")
+    int members = 1;
+
+    @Option(names = "--backend")
+    String backend = "";
+
+    @Option(names = "--jdk")
+    String jdk = "";
+
+    @Option(names = "--runs")
+    int runs = 3;
+
+    @Option(names = "--warm-up-ms")
+    int warmUpMillis = 10_000;
+
+    @Option(names = "--duration-ms")
+    int durationMillis = 5_000;
+
+    @Option(names = "--scale")
+    double scale = 1;
+
+    @Option(names = "--seed")
+    long seed = 1;
+
+    @Option(names = "--dir")
+    String directory = ".";
+
+    @Option(names = "--json")
+    String json = "";
+
+    @Option(names = "--markdown")
+    String markdown = "";
+
+    @Option(names = "--svg")
+    String svg = "";
 
     private OptionParser() {}
 
@@ -43,141 +79,73 @@ final class OptionParser {
      * Parses a command line.
      *
      * @param launcher the command of the server in question unless {@code --server} names another
-     * @throws IllegalArgumentException with a sentence for the user
+     * @throws IllegalArgumentException with a message for the user
      */
     static BenchOptions parse(List<String> arguments, String launcher) {
         OptionParser parser = new OptionParser();
-        parser.collect(arguments);
+        try {
+            new CommandLine(parser).setExpandAtFiles(false).parseArgs(arguments.toArray(String[]::new));
+        } catch (CommandLine.ParameterException e) {
+            throw new IllegalArgumentException(e.getMessage(), e);
+        }
         return parser.options(launcher);
     }
 
-    private void collect(List<String> arguments) {
-        for (int i = 0; i < arguments.size(); i++) {
-            String argument = arguments.get(i);
-            int equals = argument.indexOf('=');
-            String flag = equals > 0 ? argument.substring(0, equals) : argument;
-            if (SWITCHES.contains(flag)) {
-                values.put(flag, equals > 0 ? argument.substring(equals + 1) : "true");
-                continue;
-            }
-            if (!FLAGS.contains(flag)) {
-                throw new IllegalArgumentException("unknown flag " + argument);
-            }
-            if (equals < 0 && i + 1 == arguments.size()) {
-                throw new IllegalArgumentException(flag + " needs a value");
-            }
-            if (values.put(flag, equals > 0 ? argument.substring(equals + 1) : arguments.get(++i)) != null) {
-                throw new IllegalArgumentException(flag + " is there twice");
-            }
-        }
-    }
-
     private BenchOptions options(String launcher) {
+        require(members % 2 == 1 && members <= 7, "--members " + members + " (expected: 1, 3, 5 or 7)");
+        require(scale > 0 && scale <= 100, "--scale " + scale + " (expected: a number above 0, 1 for the full size)");
+        inFlight.forEach(count -> atLeast(1, "--in-flight", count));
+        valueSizes.forEach(size -> atLeast(0, "--value-size", size));
+        atLeast(1, "--runs", runs);
+        atLeast(0, "--warm-up-ms", warmUpMillis);
+        atLeast(1, "--duration-ms", durationMillis);
         return new BenchOptions(
-                isOn("--help") || isOn("-h"),
+                help,
                 servers(launcher),
                 workloads(),
-                values.containsKey("--in-flight") ? integers("--in-flight", "", 1) : List.of(),
-                integers("--value-size", "1024", 0),
-                members(),
-                isOn("--tls"),
-                (int) number("--runs", 3, 1),
-                number("--warm-up-ms", 10_000, 0),
-                number("--duration-ms", 5_000, 1),
-                scale(),
-                number("--seed", 1, Long.MIN_VALUE),
-                values.getOrDefault("--dir", "."),
-                values.getOrDefault("--json", ""),
-                values.getOrDefault("--markdown", ""),
-                values.getOrDefault("--svg", ""));
-    }
-
-    private boolean isOn(String flag) {
-        return Boolean.parseBoolean(values.getOrDefault(flag, "false"));
+                inFlight,
+                valueSizes,
+                members,
+                tls,
+                runs,
+                warmUpMillis,
+                durationMillis,
+                scale,
+                seed,
+                directory,
+                json,
+                markdown,
+                svg);
     }
 
     private List<ServerKind> servers(String launcher) {
-        if (values.containsKey("--server") && values.containsKey("--endpoints")) {
-            throw new IllegalArgumentException("--server and --endpoints exclude each other");
-        }
-        ServerKind ours = ServerKind.parse(
-                values.containsKey("--endpoints")
-                        ? "server=" + values.get("--endpoints")
-                        : values.getOrDefault("--server", "garboard"),
-                launcher);
-        List<String> flags =
-                values.containsKey("--backend") ? List.of("--backend=" + values.get("--backend")) : List.of();
-        Map<String, String> environment = new HashMap<>();
-        if (values.containsKey("--jdk")) {
-            environment.put("GARBOARD_JAVA_HOME", values.get("--jdk"));
-        }
-        List<ServerKind> servers = new ArrayList<>(List.of(ours.with(flags, environment)));
-        if (values.containsKey("--compare")) {
-            servers.add(ServerKind.parse(values.get("--compare"), launcher));
-        }
-        return servers;
+        require(server.isEmpty() || endpoints.isEmpty(), "--server and --endpoints exclude each other");
+        String named = server.isEmpty() ? "garboard" : server;
+        ServerKind ours = ServerKind.parse(endpoints.isEmpty() ? named : "server=" + endpoints, launcher)
+                .with(
+                        backend.isEmpty() ? List.of() : List.of("--backend=" + backend),
+                        jdk.isEmpty() ? Map.of() : Map.of("GARBOARD_JAVA_HOME", jdk));
+        return compare.isEmpty() ? List.of(ours) : List.of(ours, ServerKind.parse(compare, launcher));
     }
 
     private List<String> workloads() {
-        if (!values.containsKey("--workload") || values.get("--workload").equals("all")) {
+        if (workloads.equals(List.of("all"))) {
             return List.of();
         }
         List<String> known = Workloads.all().stream().map(Workload::name).toList();
-        List<String> chosen = split("--workload", "").toList();
-        for (String name : chosen) {
-            if (!known.contains(name)) {
-                throw new IllegalArgumentException(
-                        "unknown workload " + name + " (expected: " + String.join(", ", known) + ")");
-            }
+        for (String name : workloads) {
+            require(known.contains(name), "unknown workload " + name + " (expected: " + String.join(", ", known) + ")");
         }
-        return chosen;
+        return workloads;
     }
 
-    private int members() {
-        int members = (int) number("--members", 1, 1);
-        if (members % 2 == 0 || members > 7) {
-            throw new IllegalArgumentException("--members " + members + " (expected: 1, 3, 5 or 7)");
+    private static void atLeast(int smallest, String flag, int value) {
+        require(value >= smallest, flag + " " + value + " (expected: a whole number, at least " + smallest + ")");
+    }
+
+    private static void require(boolean condition, String message) {
+        if (!condition) {
+            throw new IllegalArgumentException(message);
         }
-        return members;
-    }
-
-    private double scale() {
-        String text = values.getOrDefault("--scale", "1");
-        try {
-            double scale = Double.parseDouble(text);
-            if (scale > 0 && scale <= 100) {
-                return scale;
-            }
-        } catch (NumberFormatException e) {
-            // Falls through to the one message.
-        }
-        throw new IllegalArgumentException("--scale " + text + " (expected: a number above 0, 1 for the full size)");
-    }
-
-    private Stream<String> split(String flag, String byDefault) {
-        return Stream.of(values.getOrDefault(flag, byDefault).split(",", -1)).map(String::strip);
-    }
-
-    private List<Integer> integers(String flag, String byDefault, long smallest) {
-        return split(flag, byDefault)
-                .map(text -> (int) parse(flag, text, smallest))
-                .toList();
-    }
-
-    private long number(String flag, long byDefault, long smallest) {
-        return values.containsKey(flag) ? parse(flag, values.get(flag), smallest) : byDefault;
-    }
-
-    private static long parse(String flag, String text, long smallest) {
-        try {
-            long number = Long.parseLong(text);
-            if (number >= smallest && number <= Integer.MAX_VALUE) {
-                return number;
-            }
-        } catch (NumberFormatException e) {
-            // Falls through to the one message.
-        }
-        throw new IllegalArgumentException(flag + " " + text + " (expected: a whole number"
-                + (smallest == Long.MIN_VALUE ? ")" : ", at least " + smallest + ")"));
     }
 }

@@ -1,5 +1,6 @@
 package io.garboard.bench.report;
 
+import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
@@ -49,16 +50,7 @@ final class JsonText {
 
     private void string(String string) {
         text.append('"');
-        for (int i = 0; i < string.length(); i++) {
-            char c = string.charAt(i);
-            if (c == '"' || c == '\\') {
-                text.append('\\').append(c);
-            } else if (c < ' ') {
-                text.append(String.format(Locale.ROOT, "\\u%04x", (int) c));
-            } else {
-                text.append(c);
-            }
-        }
+        JsonStringEncoder.getInstance().quoteAsString(string, text);
         text.append('"');
     }
 }

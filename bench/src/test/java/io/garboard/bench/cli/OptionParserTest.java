@@ -111,14 +111,14 @@ class OptionParserTest {
 
     @Test
     void whatIsWrongIsSaid() {
-        refused("unknown flag --nonsense", "--nonsense", "1");
-        refused("unknown flag x", "x");
-        refused("--runs needs a value", "--runs");
-        refused("--runs is there twice", "--runs", "1", "--runs", "2");
+        refused("Unknown options: '--nonsense'", "--nonsense", "1");
+        refused("Unmatched argument at index 0: 'x'", "x");
+        refused("Missing required parameter for option '--runs'", "--runs");
+        refused("option '--runs' (<runs>) should be specified only once", "--runs", "1", "--runs", "2");
         refused("--runs 0 (expected: a whole number, at least 1)", "--runs", "0");
-        refused("--in-flight many (expected: a whole number, at least 1)", "--in-flight", "1,many");
+        refused("Invalid value for option '--in-flight'", "--in-flight", "1,many");
         refused("--members 2 (expected: 1, 3, 5 or 7)", "--members", "2");
-        refused("--scale 0 (expected: a number above 0, 1 for the full size)", "--scale", "0");
+        refused("--scale 0.0 (expected: a number above 0, 1 for the full size)", "--scale", "0");
         refused("unknown workload fly (expected: put, update", "--workload", "put,fly");
         refused("'etcd' (expected: NAME=COMMAND or NAME=URL", "--compare", "etcd");
         refused("--server and --endpoints exclude each other", "--server", "a=b", "--endpoints", "http://a:1");

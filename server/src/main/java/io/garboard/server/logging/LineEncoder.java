@@ -5,6 +5,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.IThrowableProxy;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.encoder.EncoderBase;
+import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -136,8 +137,6 @@ abstract class LineEncoder extends EncoderBase<ILoggingEvent> {
     /** Appends JSON. Log lines are small and flat, so this is all of JSON they need. */
     private static final class JsonText {
 
-        private static final char[] HEX = "0123456789abcdef".toCharArray();
-
         private JsonText() {}
 
         /** Appends {@code ,"key":"value"}, without the comma after an opening brace. */
@@ -166,23 +165,7 @@ abstract class LineEncoder extends EncoderBase<ILoggingEvent> {
 
         private static void string(StringBuilder out, String text) {
             out.append('"');
-            for (int i = 0; i < text.length(); i++) {
-                char c = text.charAt(i);
-                switch (c) {
-                    case '"' -> out.append("\\\"");
-                    case '\\' -> out.append("\\\\");
-                    case '\n' -> out.append("\\n");
-                    case '\r' -> out.append("\\r");
-                    case '\t' -> out.append("\\t");
-                    default -> {
-                        if (c < ' ') {
-                            out.append("\\u00").append(HEX[c >> 4]).append(HEX[c & 15]);
-                        } else {
-                            out.append(c);
-                        }
-                    }
-                }
-            }
+            JsonStringEncoder.getInstance().quoteAsString(text, out);
             out.append('"');
         }
     }
