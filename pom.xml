@@ -75,6 +75,7 @@
     <archunit.version>1.5.0</archunit.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jetcd.version>0.8.7</jetcd.version>
+    <japicmp.version>0.27.0</japicmp.version>
     <jmh.version>1.37</jmh.version>
     <s3proxy.version>4.1.0</s3proxy.version>
     <jackson3.version>3.2.2</jackson3.version>
@@ -91,6 +92,8 @@
     <!-- Extra JVM flags for tests: empty on JDK 17, filled by the jdk24+ profile. -->
     <test.jvm.flags></test.jvm.flags>
     <test.jvm.heap>-Xmx1g</test.jvm.heap>
+    <!-- A test's log goes to target/surefire-reports/NAME-output.txt; .ci/run prints those of failed tests. -->
+    <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <!-- Most of a test's code runs once: the second compiler costs more than it saves. -->
     <test.jvm.compiler>-XX:+UseSerialGC -XX:TieredStopAtLevel=1</test.jvm.compiler>
   </properties>

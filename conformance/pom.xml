@@ -15,8 +15,6 @@
   <properties>
     <!-- Tests that need etcd's programs or a built server run with -Pconformance only. -->
     <conformance.excluded>conformance</conformance.excluded>
-    <!-- Names of tests with | between them, for builds that have to be quick. -->
-    <conformance.left.out>none</conformance.left.out>
     <test.jvm.heap>-Xmx2g</test.jvm.heap>
   </properties>
 
@@ -84,6 +82,12 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>com.github.siom79.japicmp</groupId>
+      <artifactId>japicmp</artifactId>
+      <version>${japicmp.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>org.assertj</groupId>
       <artifactId>assertj-core</artifactId>
       <scope>test</scope>
@@ -97,11 +101,6 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <excludedGroups>${conformance.excluded}</excludedGroups>
-          <excludes>
-            <!-- The default: nested classes are run by their own. -->
-            <exclude>**/*$*</exclude>
-            <exclude>%regex[.*/(${conformance.left.out})[.]class]</exclude>
-          </excludes>
           <!-- Most of the time goes into waiting for servers to start, to end and to make up their minds. -->
           <forkCount>2</forkCount>
         </configuration>

@@ -216,6 +216,15 @@ public final class ClusterProcesses implements AutoCloseable {
                 .collect(Collectors.joining("\n"));
     }
 
+    /** Waits until the leader reports that everything written so far can be restored from backups. */
+    public void awaitBackup() {
+        double now = System.currentTimeMillis() / 1e3;
+        Await.until(
+                Duration.ofMinutes(3),
+                this::logTails,
+                () -> new ServerMetrics(leader()).value("garboard_backup_saved_timestamp_seconds") > now);
+    }
+
     @Override
     public void close() {
         members.forEach(ServerProcess::close);

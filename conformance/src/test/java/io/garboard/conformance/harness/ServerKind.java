@@ -1,9 +1,11 @@
 package io.garboard.conformance.harness;
 
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** What can be started: etcd itself, Garboard on one of its backends, or Garboard's proxy with an etcd behind it. */
 public enum ServerKind {
@@ -29,6 +31,11 @@ public enum ServerKind {
         return Stream.of(names.toUpperCase(Locale.ROOT).split(",")).map(ServerKind::valueOf);
     }
 
+    /** For tests whose subject depends on the engine: both, whatever {@code -Dengine} says. */
+    public static Stream<ServerKind> onEveryEngine() {
+        return System.getProperty("sut", "").isEmpty() ? Stream.of(GARBOARD_LMDB, GARBOARD_SQLITE) : underTest();
+    }
+
     /** For tests whose subject does not depend on the backend: the first one under test. */
     public static ServerKind firstUnderTest() {
         return underTest().findFirst().orElseThrow();
@@ -42,16 +49,17 @@ public enum ServerKind {
      * The command up to, not including, the flags both kinds share.
      *
      * @param limits those that the JVM has options for
+     * @param release the jar of another release; null for this build
      */
-    List<String> command(ProcessLimits limits) {
+    List<String> command(ProcessLimits limits, @Nullable Path release) {
         if (this == ETCD) {
             return List.of(Binaries.etcd().toString());
         }
         List<String> command = new ArrayList<>(List.of(Binaries.java().toString()));
         command.addAll(limits.jvmOptions());
         command.addAll(jvmOptions());
-        command.addAll(ClassArchive.options());
-        command.addAll(List.of("-jar", Binaries.garboardJar().toString()));
+        command.addAll(release == null ? ClassArchive.options() : List.of());
+        command.addAll(List.of("-jar", (release == null ? Binaries.garboardJar() : release).toString()));
         command.addAll(this == PROXY ? List.of("proxy") : List.of("server", "--backend", backend()));
         return command;
     }

@@ -33,6 +33,7 @@ public final class ServerProcess implements AutoCloseable {
     private static final List<String> FOR_PROXY = List.of("--encryption-config", "--cors", "--host-whitelist");
 
     private final ServerKind kind;
+    private @Nullable Path release;
     private final ProcessLimits limits;
     private final List<String> moreClientUrls;
     private final List<String> extraFlags;
@@ -241,7 +242,7 @@ public final class ServerProcess implements AutoCloseable {
      * @param moreFlags for this start alone
      */
     public void startWithoutWaiting(String... moreFlags) throws IOException {
-        List<String> command = new ArrayList<>(kind.command(limits));
+        List<String> command = new ArrayList<>(kind.command(limits, release));
         String listen = String.join(
                 ",",
                 Stream.concat(Stream.of(endpoint()), moreClientUrls.stream()).toList());
@@ -263,6 +264,11 @@ public final class ServerProcess implements AutoCloseable {
         builder.environment().putAll(environment);
         process = builder.start();
         Children.add(process);
+    }
+
+    /** Runs this jar from the next start on; null for this build's. */
+    public void release(@Nullable Path jar) {
+        release = jar;
     }
 
     /** Sets these environment variables from the next start on. */

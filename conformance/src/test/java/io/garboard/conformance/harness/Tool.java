@@ -27,6 +27,7 @@ public enum Tool {
         }
         List<String> command = new ArrayList<>(List.of(Binaries.java().toString()));
         command.addAll(ServerKind.jvmOptions());
+        command.addAll(ClassArchive.options());
         command.addAll(List.of("-jar", Binaries.garboardJar().toString()));
         return command;
     }

@@ -12,7 +12,6 @@ import io.garboard.conformance.harness.ClusterProcesses;
 import io.garboard.conformance.harness.EncryptionFiles;
 import io.garboard.conformance.harness.Minio;
 import io.garboard.conformance.harness.ServerKind;
-import io.garboard.conformance.harness.ServerMetrics;
 import io.garboard.conformance.harness.ServerProcess;
 import io.garboard.conformance.harness.Tool;
 import java.io.IOException;
@@ -71,7 +70,7 @@ class ControlPlaneRestoreTest {
             String secrets;
             try (ControlPlane plane = ControlPlane.start(directory, tls, urls)) {
                 createSecrets(plane, "a", "b", "c");
-                awaitSaved(cluster);
+                cluster.awaitBackup();
                 cluster.members().forEach(ServerProcess::stop);
                 start(cluster, keys);
                 createSecrets(plane, "encrypted");
@@ -82,7 +81,7 @@ class ControlPlaneRestoreTest {
                         .contains("epoch 2: active"));
                 createSecrets(plane, "rotated");
                 secrets = secrets(plane);
-                awaitSaved(cluster);
+                cluster.awaitBackup();
                 cluster.members().forEach(ServerProcess::kill);
             }
             assertThat(secrets.lines()).hasSize(5 * SECRETS_PER_NAMESPACE);
@@ -130,14 +129,6 @@ class ControlPlaneRestoreTest {
                 "--no-headers",
                 "-o",
                 "custom-columns=A:.metadata.namespace,B:.metadata.name,C:.metadata.uid,D:.data.password");
-    }
-
-    private static void awaitSaved(ClusterProcesses cluster) {
-        double now = System.currentTimeMillis() / 1e3;
-        Await.until(
-                PATIENCE,
-                cluster::logTails,
-                () -> new ServerMetrics(cluster.leader()).value("garboard_backup_saved_timestamp_seconds") > now);
     }
 
     private static void start(ClusterProcesses cluster, EncryptionFiles keys) throws IOException {

@@ -24,10 +24,10 @@ import picocli.CommandLine.UnmatchedArgumentException;
         addMethodSubcommands = false)
 public final class Commands implements Runnable {
 
-    private final CommandLine commands = new CommandLine(this);
+    final CommandLine commands = new CommandLine(this);
     private final PrintWriter out;
 
-    private Commands(PrintStream out, PrintStream err) {
+    Commands(PrintStream out, PrintStream err) {
         this.out = new PrintWriter(out, true, StandardCharsets.UTF_8);
         commands.getCommandSpec()
                 .addOption(OptionSpec.builder("-h", "--help")

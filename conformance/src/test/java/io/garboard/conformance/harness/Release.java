@@ -1,0 +1,38 @@
+package io.garboard.conformance.harness;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+
+/** The released commits. Each is built from git history when a test first needs it. */
+public enum Release {
+    FIRST("5af25c68"),
+    SECOND("682fa369");
+
+    private final String commit;
+
+    Release(String commit) {
+        this.commit = commit;
+    }
+
+    public static Release latest() {
+        return values()[values().length - 1];
+    }
+
+    /** Its source tree, built. */
+    public Path root() throws IOException, InterruptedException {
+        Process build = new ProcessBuilder(
+                        Binaries.repositoryRoot().resolve(".ci/build-release").toString(), commit)
+                .redirectErrorStream(true)
+                .start();
+        String output = new String(build.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(build.waitFor()).as(output).isZero();
+        return Binaries.repositoryRoot().resolve(".ci/target/releases").resolve(commit);
+    }
+
+    public Path serverJar() throws IOException, InterruptedException {
+        return root().resolve("server/target/garboard/garboard.jar");
+    }
+}

@@ -1,0 +1,72 @@
+package io.garboard.conformance.release;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.garboard.conformance.harness.Binaries;
+import io.garboard.conformance.harness.Release;
+import japicmp.cmp.JApiCmpArchive;
+import japicmp.cmp.JarArchiveComparator;
+import japicmp.cmp.JarArchiveComparatorOptions;
+import japicmp.config.Options;
+import japicmp.model.JApiClass;
+import japicmp.output.stdout.StdoutOutputGenerator;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Code that was written against a released SPI, TCK or etcd API still links and compiles. */
+@Tag("conformance")
+class ReleasedApiTest {
+    private static final Pattern ARTIFACT =
+            Pattern.compile(".*/(api-spi|backend-tck|etcd-api)/target/\\1-[0-9.]+(-SNAPSHOT)?\\.jar");
+
+    @ParameterizedTest
+    @EnumSource
+    void nothingIsRemovedOrChanged(Release release) throws Exception {
+        assertThat(incompatibilities(release.root(), Binaries.repositoryRoot())).isEmpty();
+    }
+
+    @Test
+    void aRemovedMethodIsFound() throws Exception {
+        assertThat(incompatibilities(Release.FIRST.root(), Release.SECOND.root()))
+                .contains("firstExecutable");
+    }
+
+    private static String incompatibilities(Path older, Path newer) throws IOException {
+        Options options = Options.newDefault();
+        options.setOutputOnlyModifications(true);
+        List<JApiClass> broken = new ArrayList<>(
+                new JarArchiveComparator(JarArchiveComparatorOptions.of(options)).compare(jars(older), jars(newer)));
+        broken.removeIf(type -> type.isBinaryCompatible() && type.isSourceCompatible());
+        return broken.isEmpty() ? "" : new StdoutOutputGenerator(options, broken).generate();
+    }
+
+    private static List<JApiCmpArchive> jars(Path root) throws IOException {
+        List<JApiCmpArchive> jars = new ArrayList<>();
+        // Modules are at the root or one folder below, depending on the release.
+        for (String group : List.of("", "etcd", "testing")) {
+            for (String module : List.of("api-spi", "backend-tck", "etcd-api")) {
+                File[] files = root.resolve(group)
+                        .resolve(module)
+                        .resolve("target")
+                        .toFile()
+                        .listFiles(file -> ARTIFACT.matcher(file.getPath()).matches());
+                if (files != null
+                        && Files.exists(root.resolve(group).resolve(module).resolve("pom.xml"))) {
+                    Stream.of(files).forEach(file -> jars.add(new JApiCmpArchive(file, "0")));
+                }
+            }
+        }
+        assertThat(jars).as("the API jars below %s", root).hasSize(3);
+        return jars;
+    }
+}
