@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 class BoltFileTest {
 
     private static final int ROUNDS = 60;
-    private static final int DAMAGES = Integer.getInteger("damages", 2_000);
+    private static final int DAMAGES = Integer.getInteger("damages", 2_000 * Integer.getInteger("fuzz", 1));
 
     @TempDir
     @SuppressWarnings("NullAway.Init")

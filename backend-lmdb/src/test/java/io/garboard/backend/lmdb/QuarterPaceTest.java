@@ -2,6 +2,7 @@ package io.garboard.backend.lmdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class QuarterPaceTest {
@@ -36,8 +37,10 @@ class QuarterPaceTest {
 
     @Test
     void returnsAtOnceIfItIsStopped() {
-        new QuarterPace()
-                .rest(new CopyPace.Progress(Long.MAX_VALUE / 8, Long.MAX_VALUE, Long.MAX_VALUE, 0), () -> true);
+        CopyPace.Progress endless = new CopyPace.Progress(Long.MAX_VALUE / 8, Long.MAX_VALUE, Long.MAX_VALUE, 0);
+        AtomicInteger checks = new AtomicInteger();
+        new QuarterPace().rest(endless, () -> checks.incrementAndGet() > 0);
+        assertThat(checks).hasValue(1);
     }
 
     private static long rest(long stepNanos, long stepBytes, long elapsedNanos, long committedBytes) {

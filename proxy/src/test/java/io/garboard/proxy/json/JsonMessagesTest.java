@@ -31,6 +31,7 @@ import io.garboard.proxy.metrics.MetricsRegistry;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import java.io.ByteArrayInputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
@@ -74,6 +75,40 @@ final class JsonMessagesTest {
             }
         }
         assertThat(allocator.metric().usedHeapMemory()).isZero();
+    }
+
+    @Test
+    void corruptedJsonIsRefusedOrGivesAValidMessage() throws Exception {
+        Methods methods = methods();
+        List<String> names = GatewayPaths.METHODS.values().stream().sorted().toList();
+        List<String> tokens =
+                List.of("", "{", "}", "[", "]", "\"", ",", ":", "\\", "\\u", "\0", "-", "1e999", "null", "true", "=");
+        long first = Long.getLong("seed", 1);
+        for (long seed = first; seed < first + 2_000 * Long.getLong("fuzz", 1); seed++) {
+            SplittableRandom random = new SplittableRandom(seed);
+            Message empty = Objects.requireNonNull(methods.find(names.get(random.nextInt(names.size()))))
+                    .emptyRequest();
+            StringBuilder json =
+                    new StringBuilder(encode(new RandomMessages(random).next(empty), empty.getDescriptorForType()));
+            for (int i = random.nextInt(3); i >= 0; i--) {
+                int at = random.nextInt(json.length() + 1);
+                json.replace(at, at + random.nextInt(3), tokens.get(random.nextInt(tokens.size())));
+            }
+            String replay =
+                    "replay: mvn -Dquickly -pl proxy -am test -Dtest=JsonMessagesTest -Dsurefire.failIfNoSpecifiedTests=false -Dseed="
+                            + seed;
+            Message decoded;
+            try {
+                decoded = decode(json.toString(), empty);
+            } catch (InvalidProtocolBufferException | RuntimeException e) {
+                assertThat(e).as(replay).isInstanceOf(InvalidProtocolBufferException.class);
+                continue;
+            }
+            assertThat(decode(encode(decoded, empty.getDescriptorForType()), empty)
+                            .toByteString())
+                    .as(replay)
+                    .isEqualTo(decoded.toByteString());
+        }
     }
 
     private static Methods methods() {

@@ -28,7 +28,7 @@ final class JsonValuesTest {
 
     @Test
     void valuesComeOutAsTheyWentInHoweverTheyAreCut() {
-        for (long seed = 1; seed <= 2_000; seed++) {
+        for (long seed = 1; seed <= 2_000 * Long.getLong("fuzz", 1); seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             List<String> sent = new ArrayList<>();
             StringBuilder body = new StringBuilder();

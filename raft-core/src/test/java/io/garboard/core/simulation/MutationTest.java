@@ -8,7 +8,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
@@ -37,16 +36,12 @@ class MutationTest {
         }
     }
 
-    /** All of them, one by {@code -Dmutation=NAME}, or each third one by {@code -Dmutation.third=0}, 1 or 2. */
+    /** All of them, or one by {@code -Dmutation=NAME}. */
     @Tag("mutations")
     @TestFactory
     Stream<DynamicTest> everyMutationIsCaught() {
         String only = System.getProperty("mutation", "");
-        int third = Integer.getInteger("mutation.third", -1);
-        List<Mutation> mutations = Mutation.all();
-        return IntStream.range(0, mutations.size())
-                .filter(i -> third < 0 || i % 3 == third)
-                .mapToObj(mutations::get)
+        return Mutation.all().stream()
                 .filter(mutation -> only.isEmpty() || mutation.name().equals(only))
                 .map(mutation -> DynamicTest.dynamicTest(mutation.name(), () -> isCaught(mutation)));
     }

@@ -119,7 +119,7 @@ class SnapshotFileTest {
     @Test
     void rubbishIsRefused() throws Exception {
         byte[] file = write(new ArrayList<>(), new SplittableRandom(3), 3, 30);
-        for (long seed = 1; seed <= 2000; seed++) {
+        for (long seed = 1; seed <= 2000 * Long.getLong("fuzz", 1); seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             byte[] rubbish = Arrays.copyOf(file, SnapshotFormat.PREAMBLE_BYTES + random.nextInt(200));
             for (int i = 0; i <= random.nextInt(8); i++) {

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 /** What can be had of a log with flipped bits, once a state machine holds the beginning of it. */
 class DamagedLogTest {
 
-    private static final int SEEDS = 2_000;
+    private static final int SEEDS = 2_000 * Integer.getInteger("fuzz", 1);
 
     private final WalFixture fixture = new WalFixture();
 
