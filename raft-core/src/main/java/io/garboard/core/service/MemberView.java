@@ -4,13 +4,26 @@ import io.garboard.core.error.EtcdError;
 import io.garboard.etcd.rpc.AlarmMember;
 import io.garboard.etcd.rpc.ResponseHeader;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
-/** A member whose keys and events others see in another way; all else is its own. */
-public record MemberView(Member member, KvService kv, WatchService watch) implements Member {
+/**
+ * A member whose keys and events others see in another way; all else is its own.
+ *
+ * @param leases replaces the member's lease service; null keeps it
+ */
+public record MemberView(
+        Member member,
+        KvService kv,
+        WatchService watch,
+        @Nullable LeaseService leases) implements Member {
+
+    public MemberView(Member member, KvService kv, WatchService watch) {
+        this(member, kv, watch, null);
+    }
 
     @Override
     public LeaseService lease() {
-        return member.lease();
+        return leases == null ? member.lease() : leases;
     }
 
     @Override

@@ -64,7 +64,7 @@ public final class UpstreamAssembly implements ProxyProcess.Assembly {
             ProxyServer proxy = new ProxyServer(
                     config.api().withVersions(versionsOf(upstream)),
                     loops,
-                    served,
+                    shared.forClients(served),
                     metrics,
                     encryption.encryption(),
                     null,

@@ -126,6 +126,9 @@ final class GuardedKv implements KvService {
             RequestOp operation,
             ResponseCallback<T> callback,
             Function<TxnResponse, T> answer) {
+        if (!shared.isUsable(callback)) {
+            return;
+        }
         TxnRequest guarded = TxnRequest.newBuilder()
                 .addCompare(now.isCurrent())
                 .addSuccess(operation)

@@ -6,6 +6,7 @@ import io.garboard.core.peer.wire.PeerEncryptionResponse;
 import io.garboard.core.peer.wire.ProxyPresence;
 import io.garboard.core.service.Answers;
 import io.garboard.core.service.Member;
+import io.garboard.core.service.ProxyKeys;
 import io.garboard.core.service.RequestContext;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.LeaseGrantRequest;
@@ -23,8 +24,10 @@ import io.garboard.etcd.wire.RangeResponse;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -33,7 +36,7 @@ import java.util.function.Supplier;
  */
 final class ProxyRegister {
 
-    static final ByteString PREFIX = ByteString.copyFromUtf8("/garboard/proxies/");
+    static final ByteString PREFIX = ProxyKeys.PROXIES;
     /** The character behind the last slash. */
     static final ByteString PREFIX_END = ByteString.copyFromUtf8("/garboard/proxies0");
 
@@ -44,6 +47,17 @@ final class ProxyRegister {
 
     /** How long a proxy that is gone is still reckoned with. */
     static final long TTL_SECONDS = 10;
+
+    /** How long a proxy may serve after it last read the register. */
+    static final long CURRENT_NANOS = TimeUnit.SECONDS.toNanos(TTL_SECONDS) * 8 / 10;
+
+    /** Reads all shared keys, oldest first. */
+    static final RangeRequest READ = RangeRequest.newBuilder()
+            .setKey(SHARED)
+            .setRangeEnd(SHARED_END)
+            .setSortTarget(SortTarget.CREATE)
+            .setSortOrder(SortOrder.ASCEND)
+            .build();
 
     /** A proxy, and what it says of itself. */
     record Registered(long id, boolean self, ProxyPresence presence) {}
@@ -69,12 +83,14 @@ final class ProxyRegister {
     private final Member upstream;
     private final long id = new SplittableRandom().nextLong() >>> 1;
     private final String name;
+    private final LongSupplier nanoClock;
     private final Supplier<PeerEncryptionResponse> encryption;
     private ProxyPresence told = ProxyPresence.getDefaultInstance();
     private long lease;
     private long sinceNanos;
 
-    ProxyRegister(Member upstream, String name, Supplier<PeerEncryptionResponse> encryption) {
+    ProxyRegister(Member upstream, String name, Supplier<PeerEncryptionResponse> encryption, LongSupplier nanoClock) {
+        this.nanoClock = nanoClock;
         this.upstream = upstream;
         this.name = name;
         this.encryption = encryption;
@@ -106,7 +122,7 @@ final class ProxyRegister {
                                     callback))
                     .getID();
             told = ProxyPresence.getDefaultInstance();
-            sinceNanos = System.nanoTime();
+            sinceNanos = nanoClock.getAsLong();
         }
         ProxyPresence now = ProxyPresence.newBuilder()
                 .setName(name)
@@ -124,38 +140,47 @@ final class ProxyRegister {
         }
     }
 
+    /** Has the next {@link #keep} write this proxy's key again if it was deleted or overwritten in the upstream. */
+    void verify(Register read) {
+        if (!read.proxies().contains(new Registered(id, true, told))) {
+            told = ProxyPresence.getDefaultInstance();
+            // The keys of other proxies may be gone too: they get time to register again.
+            sinceNanos = nanoClock.getAsLong();
+        }
+    }
+
     /** Whether this proxy has its place for so long that every other one has seen it, or does not serve any more. */
     boolean isSettled() {
-        return lease != 0 && System.nanoTime() - sinceNanos > TimeUnit.SECONDS.toNanos(TTL_SECONDS);
+        return lease != 0 && nanoClock.getAsLong() - sinceNanos > TimeUnit.SECONDS.toNanos(TTL_SECONDS);
     }
 
     /** All that is there. Any thread. */
     Register read() throws IOException {
-        RangeRequest request = RangeRequest.newBuilder()
-                .setKey(SHARED)
-                .setRangeEnd(SHARED_END)
-                .setSortTarget(SortTarget.CREATE)
-                .setSortOrder(SortOrder.ASCEND)
-                .build();
+
         RangeResponse response =
-                Answers.await(callback -> upstream.kv().range(RequestContext.INTERNAL, request, callback));
+                Answers.await(callback -> upstream.kv().range(RequestContext.INTERNAL, READ, callback));
         List<Registered> proxies = new ArrayList<>();
         SharedState encryption = SharedState.NONE;
         for (ByteString encoded : response.getKvsList()) {
             KeyValue row = KeyValue.parseFrom(encoded);
             if (row.getKey().equals(SharedState.KEY)) {
                 encryption = SharedState.of(row);
-            } else if (row.getKey().startsWith(PREFIX)) {
-                proxies.add(registered(row));
+            } else if (row.getKey().startsWith(PREFIX) && row.getLease() != 0) {
+                registered(row).ifPresent(proxies::add);
             }
         }
         return new Register(proxies, encryption, response.getHeader().getRevision());
     }
 
-    private Registered registered(KeyValue row) throws InvalidProtocolBufferException {
-        long other =
-                Long.parseUnsignedLong(row.getKey().substring(PREFIX.size()).toStringUtf8(), 16);
-        return new Registered(other, other == id, ProxyPresence.parseFrom(row.getValue()));
+    /** Empty for a key that no proxy wrote. */
+    private Optional<Registered> registered(KeyValue row) {
+        try {
+            long other =
+                    Long.parseUnsignedLong(row.getKey().substring(PREFIX.size()).toStringUtf8(), 16);
+            return Optional.of(new Registered(other, other == id, ProxyPresence.parseFrom(row.getValue())));
+        } catch (NumberFormatException | InvalidProtocolBufferException e) {
+            return Optional.empty();
+        }
     }
 
     /** Gives the place up, as far as the upstream can be reached. */

@@ -33,6 +33,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -58,13 +59,16 @@ public final class SharedEncryption implements EncryptionService, AutoCloseable 
     private final ProxyRegister register;
     private final UpstreamRows rows;
     private final SharedStateKey shared;
+    private final KeyringRecovery recovery;
+    private final LongSupplier nanoClock;
     /** What waits for this proxy to be {@link #isCurrent current}. */
     private final Queue<Runnable> waiting = new ConcurrentLinkedQueue<>();
 
     private final Thread thread = new Thread(this::run, "garboard-proxies");
     private volatile @Nullable Supplier<PeerEncryptionResponse> described;
     private volatile boolean leads;
-    private volatile long registeredNanos = System.nanoTime();
+    private volatile long registeredNanos;
+    private volatile boolean isInUse;
     /** Of the upstream when the other proxies were asked last. */
     private volatile long askedRevision;
     /** The state that all of them had seen then. */
@@ -79,10 +83,18 @@ public final class SharedEncryption implements EncryptionService, AutoCloseable 
      * @throws IOException if the upstream does not let it be read
      */
     public SharedEncryption(Member upstream, String name) throws IOException {
+        this(upstream, name, System::nanoTime);
+    }
+
+    /** The same with a monotonic clock of the caller's. */
+    public SharedEncryption(Member upstream, String name, LongSupplier nanoClock) throws IOException {
         this.upstream = upstream;
+        this.nanoClock = nanoClock;
+        this.registeredNanos = nanoClock.getAsLong();
         this.rows = new UpstreamRows(upstream.kv());
         this.shared = new SharedStateKey(upstream.kv());
-        this.register = new ProxyRegister(upstream, name, this::ownAnswer);
+        this.register = new ProxyRegister(upstream, name, this::ownAnswer, nanoClock);
+        this.recovery = new KeyringRecovery(upstream.kv(), rows, shared, nanoClock);
         shared.publish(readRegister().encryption());
         thread.setDaemon(true);
     }
@@ -100,16 +112,19 @@ public final class SharedEncryption implements EncryptionService, AutoCloseable 
         try {
             while (true) {
                 TimeUnit.MILLISECONDS.sleep(INTERVAL_MILLIS);
-                look();
+                refresh();
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
-    private void look() {
+    /** One round of the thread that {@link #join} starts. Only for callers that have not started it. */
+    public void refresh() {
         try {
-            leads = meetOthers().isLedBySelf() && register.isSettled();
+            leads = meetOthers().isLedBySelf()
+                    && register.isSettled()
+                    && shared.error().isEmpty();
             if (leads) {
                 forgetHistory();
             }
@@ -129,9 +144,9 @@ public final class SharedEncryption implements EncryptionService, AutoCloseable 
      * that is not configured comes forward when it sees another one.
      */
     private Register meetOthers() throws IOException {
-        long before = System.nanoTime();
+        long before = nanoClock.getAsLong();
         boolean configured = ownAnswer().getConfigured();
-        long known = shared.current().modRevision();
+        SharedState known = shared.current();
         if (configured) {
             keepPlace();
         }
@@ -140,10 +155,9 @@ public final class SharedEncryption implements EncryptionService, AutoCloseable 
             keepPlace();
             all = readRegister();
         }
-        if (all.encryption().modRevision() < known) {
-            shared.goBack(all.encryption(), known);
-        }
-        shared.publish(all.encryption());
+        register.verify(all);
+        isInUse = configured || !all.proxies().isEmpty() || all.encryption().modRevision() > 0;
+        recovery.reconcile(known, all, ownAnswer().getPrefixesList());
         registeredNanos = before;
         // Those that come meanwhile wait for the next time: it may have taken too long already.
         List<Runnable> ready = new ArrayList<>();
@@ -192,10 +206,22 @@ public final class SharedEncryption implements EncryptionService, AutoCloseable 
                 new GuardedWatch(upstream.watch(), this));
     }
 
+    /**
+     * The member as clients get it: they can neither change the proxies' keys nor read or write ciphertext.
+     *
+     * @param decrypting {@link #guarded} with encryption around it
+     */
+    public Member forClients(Member decrypting) {
+        return new MemberView(
+                decrypting,
+                new ClientKv(decrypting.kv(), () -> isInUse),
+                (context, onReady) -> new ClientWatchStream(decrypting.watch().open(context, onReady), onReady),
+                new ClientLease(upstream, () -> isInUse));
+    }
+
     /** Whether the others still reckon with this proxy: only then does it know all that it has to. */
     boolean isCurrent() {
-        long silentNanos = System.nanoTime() - registeredNanos;
-        return silentNanos < TimeUnit.SECONDS.toNanos(ProxyRegister.TTL_SECONDS) * 8 / 10;
+        return nanoClock.getAsLong() - registeredNanos < ProxyRegister.CURRENT_NANOS;
     }
 
     /** The same; if not, {@code later} is run once it is so again. */
@@ -269,7 +295,7 @@ public final class SharedEncryption implements EncryptionService, AutoCloseable 
 
     @Override
     public byte[] scan(byte[] from, long endRevision, int rowsMax, RowVisitor visitor) throws IOException {
-        return rows.scan(state(), from, endRevision, rowsMax, visitor);
+        return rows.scan(shared.current(), from, endRevision, rowsMax, visitor);
     }
 
     /** {@inheritDoc} A value that is replaced gets a new revision, which watchers see: etcd knows no other way. */
@@ -288,8 +314,7 @@ public final class SharedEncryption implements EncryptionService, AutoCloseable 
         } catch (IOException e) {
             throw new IllegalArgumentException("a rewritten row cannot be read", e);
         }
-        EncryptionState next = StateChanges.apply(
-                old.state(), step, puts.size(), upstream.header().getRevision());
+        EncryptionState next = StateChanges.apply(old.state(), step, puts.size(), rows.scannedRevision());
         shared.replace(
                 TxnRequest.newBuilder().addCompare(old.isCurrent()),
                 puts,

@@ -5,6 +5,9 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.encryption.KeyPrefixes;
 import io.garboard.core.encryption.ValueRules;
+import io.garboard.core.service.ProxyKeys;
+import io.garboard.encryption.cipher.CiphertextHeader;
+import io.garboard.encryption.keyring.Keyring;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.Compare;
 import io.garboard.etcd.rpc.Compare.CompareResult;
@@ -15,6 +18,7 @@ import io.garboard.etcd.rpc.RequestOp;
 import io.garboard.etcd.wire.RangeResponse;
 import java.io.IOException;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The state of encryption at one moment, as it is in the upstream.
@@ -22,10 +26,18 @@ import java.util.stream.Stream;
  * @param modRevision of its key; 0 if there is none
  * @param rules for what is put while the key is at this revision
  * @param prefixes below which there may be ciphertexts
+ * @param keyring null if the state has none
+ * @param isMalformed whether the key holds something that no proxy wrote; the state is then empty
  */
-record SharedState(EncryptionState state, long modRevision, ValueRules rules, KeyPrefixes prefixes) {
+record SharedState(
+        EncryptionState state,
+        long modRevision,
+        ValueRules rules,
+        KeyPrefixes prefixes,
+        @Nullable Keyring keyring,
+        boolean isMalformed) {
 
-    static final ByteString KEY = ByteString.copyFromUtf8("/garboard/encryption");
+    static final ByteString KEY = ProxyKeys.ENCRYPTION;
 
     /** Reads the key. */
     static final RequestOp READ = RequestOp.newBuilder()
@@ -39,7 +51,18 @@ record SharedState(EncryptionState state, long modRevision, ValueRules rules, Ke
         KeyPrefixes prefixes = KeyPrefixes.of(
                 Stream.concat(state.getSecretPrefixesList().stream(), state.getFormerPrefixesList().stream())
                         .toList());
-        return new SharedState(state, modRevision, new ValueRules(state), prefixes);
+        try {
+            Keyring keyring = state.getKeyring().isEmpty() && prefixes.isEmpty()
+                    ? null
+                    : Keyring.parse(state.getKeyring().toByteArray());
+            return new SharedState(state, modRevision, new ValueRules(state), prefixes, keyring, false);
+        } catch (Keyring.FormatException e) {
+            return malformed(modRevision);
+        }
+    }
+
+    private static SharedState malformed(long modRevision) {
+        return new SharedState(NONE.state, modRevision, NONE.rules, NONE.prefixes, null, true);
     }
 
     /** Takes the answer to {@link #READ}. */
@@ -47,8 +70,47 @@ record SharedState(EncryptionState state, long modRevision, ValueRules rules, Ke
         return response.getKvsCount() == 0 ? NONE : of(KeyValue.parseFrom(response.getKvs(0)));
     }
 
-    static SharedState of(KeyValue row) throws InvalidProtocolBufferException {
-        return of(EncryptionState.parseFrom(row.getValue()), row.getModRevision());
+    static SharedState of(KeyValue row) {
+        try {
+            return of(EncryptionState.parseFrom(row.getValue()), row.getModRevision());
+        } catch (InvalidProtocolBufferException e) {
+            return malformed(row.getModRevision());
+        }
+    }
+
+    boolean canDecrypt(ByteString key, CiphertextHeader header) {
+        return keyring != null && prefixes.match(key) && header.isIn(keyring);
+    }
+
+    /** Whether the proxies' own changes lead from {@code earlier} to this state. */
+    boolean follows(SharedState earlier) {
+        if (isMalformed || state.getVersion() < earlier.state.getVersion()) {
+            return false;
+        }
+        Keyring before = earlier.keyring;
+        if (before == null) {
+            return true;
+        }
+        return keyring == null
+                ? earlier.state.getSecretPrefixesCount() == 0 && SharedStateChanges.isForHistoryAlone(earlier.state)
+                : descends(keyring, before);
+    }
+
+    /** Whether this has the same keyring as {@code other}, but in an older or diverged generation. */
+    boolean conflictsWith(SharedState other) {
+        return keyring != null
+                && other.keyring != null
+                && keyring.id().equals(other.keyring.id())
+                && !descends(keyring, other.keyring);
+    }
+
+    private static boolean descends(Keyring later, Keyring earlier) {
+        // After a rollback an epoch number can be given to a second key; the creation time tells them apart.
+        return later.id().equals(earlier.id())
+                && later.generation() >= earlier.generation()
+                && earlier.inUse().stream().allMatch(epoch -> later.epoch(epoch.number())
+                        .map(same -> same.created().equals(epoch.created()))
+                        .orElse(epoch.number() < later.activeEpoch()));
     }
 
     /** Holds as long as this is the state. */

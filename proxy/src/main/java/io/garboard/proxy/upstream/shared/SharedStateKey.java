@@ -20,6 +20,9 @@ final class SharedStateKey {
     private final CopyOnWriteArrayList<Consumer<EncryptionState>> listeners = new CopyOnWriteArrayList<>();
     private volatile SharedState current = SharedState.NONE;
 
+    /** Why the stored state cannot be used; empty if it can. */
+    private volatile String error = "";
+
     SharedStateKey(KvService upstream) {
         this.upstream = upstream;
     }
@@ -34,22 +37,36 @@ final class SharedStateKey {
         listeners.add(listener);
     }
 
-    /** Takes a state, unless a later one is here already. */
+    String error() {
+        return error;
+    }
+
+    /** Blocks all writes that depend on the state; an empty text allows them again. */
+    void setError(String text) {
+        error = text;
+    }
+
+    /** Takes a state that follows from the current one. Any other is left to {@link KeyringRecovery}. */
     synchronized void publish(SharedState next) {
-        if (next.modRevision() > current.modRevision()) {
+        if (next.modRevision() > current.modRevision() && next.follows(current)) {
             set(next);
         }
     }
 
-    /**
-     * The upstream was restored from a backup: what was known last is of another past.
-     *
-     * @param known the revision of what was known before the upstream was asked
-     */
-    synchronized void goBack(SharedState restored, long known) {
-        if (current.modRevision() == known) {
-            set(restored);
+    /** Takes a state that was checked against the stored values, unless {@code known} is no longer the current one. */
+    synchronized void adopt(SharedState checked, SharedState known) {
+        if (current.modRevision() == known.modRevision()) {
+            set(checked);
         }
+    }
+
+    /** Fails the callback and returns false while there is an {@link #error}. */
+    boolean isUsable(ResponseCallback<?> callback) {
+        String text = error;
+        if (!text.isEmpty()) {
+            callback.fail(EtcdError.KEYS_UNAVAILABLE, "garboard: " + text);
+        }
+        return text.isEmpty();
     }
 
     private void set(SharedState next) {
@@ -63,6 +80,9 @@ final class SharedStateKey {
             List<RequestOp> more,
             EncryptionState next,
             ResponseCallback<EncryptionState> callback) {
+        if (!isUsable(callback)) {
+            return;
+        }
         EncryptionState lenient = SharedStateChanges.admittingHistory(next);
         txn.addSuccess(SharedState.write(lenient)).addAllSuccess(more).addFailure(SharedState.READ);
         upstream.txn(RequestContext.INTERNAL, txn.build(), callback.<TxnResponse>then(response -> {

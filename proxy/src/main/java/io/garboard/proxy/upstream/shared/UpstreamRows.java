@@ -10,10 +10,13 @@ import io.garboard.core.service.EncryptionService;
 import io.garboard.core.service.EncryptionService.RowVisitor;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.RequestContext;
+import io.garboard.encryption.cipher.CiphertextHeader;
+import io.garboard.encryption.keyring.Keyring;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.etcd.wire.RangeResponse;
 import java.io.IOException;
+import java.util.Collection;
 import org.jspecify.annotations.Nullable;
 
 /** What an etcd has stored below the prefixes that encryption is about, as it is there. Any thread; each call blocks. */
@@ -24,7 +27,11 @@ final class UpstreamRows {
     /** Behind this in a cursor there is a key: etcd's rows are looked at in their keys' order. */
     private static final byte[] CURSOR_START = new byte[Long.BYTES];
 
+    private static final int PAGE_ROWS = 200;
+
     private final KvService upstream;
+
+    private volatile long scannedRevision;
 
     UpstreamRows(KvService upstream) {
         this.upstream = upstream;
@@ -34,12 +41,11 @@ final class UpstreamRows {
      * As {@link EncryptionService#scan}. The rows are those of now, in the order of their keys: a cursor is eight
      * zeros and the key to begin with.
      */
-    byte[] scan(EncryptionState state, byte[] from, long endRevision, int rowsMax, RowVisitor visitor)
-            throws IOException {
+    byte[] scan(SharedState state, byte[] from, long endRevision, int rowsMax, RowVisitor visitor) throws IOException {
         ByteString next = from.length < CURSOR_START.length
                 ? ByteString.EMPTY
                 : ByteString.copyFrom(from, CURSOR_START.length, from.length - CURSOR_START.length);
-        RangeResponse response = nextRows(state, next, Math.min(rowsMax, ROWS_MAX));
+        RangeResponse response = nextRows(state.state(), next, Math.min(rowsMax, ROWS_MAX));
         if (response == null) {
             return Revision.key(endRevision + 1, 0);
         }
@@ -47,7 +53,8 @@ final class UpstreamRows {
         for (ByteString row : response.getKvsList()) {
             KeyValue parsed = KeyValue.parseFrom(row);
             last = parsed.getKey();
-            if (!visitor.visit(Revision.key(parsed.getModRevision(), 0), row.toByteArray())) {
+            if (mayRewrite(state, parsed)
+                    && !visitor.visit(Revision.key(parsed.getModRevision(), 0), row.toByteArray())) {
                 break;
             }
         }
@@ -55,6 +62,46 @@ final class UpstreamRows {
                 .concat(last)
                 .concat(ByteString.copyFrom(new byte[1]))
                 .toByteArray();
+    }
+
+    /** Garboard's own keys stay in clear, and another keyring's ciphertext must not be encrypted a second time. */
+    private static boolean mayRewrite(SharedState state, KeyValue row) {
+        CiphertextHeader header = CiphertextHeader.of(row.getValue());
+        if (header == null) {
+            return !ReservedKeys.isInternal(row.getKey());
+        }
+        Keyring keyring = state.keyring();
+        return keyring != null && keyring.id().equals(header.keyring());
+    }
+
+    /** The upstream's revision when {@link #scan} last read from it. */
+    long scannedRevision() {
+        return scannedRevision;
+    }
+
+    /** The mod revision of the newest ciphertext, as of {@code revision}, that {@code state} has no key for; 0 if none. */
+    long newestUnreadable(SharedState state, Collection<Prefix> prefixes, long revision) throws IOException {
+        long newest = 0;
+        for (Prefix prefix : prefixes) {
+            RangeRequest.Builder request = RangeRequest.newBuilder()
+                    .setKey(prefix.start())
+                    .setRangeEnd(prefix.end())
+                    .setRevision(revision)
+                    .setLimit(PAGE_ROWS);
+            RangeResponse page;
+            do {
+                page = Answers.await(callback -> upstream.range(RequestContext.INTERNAL, request.build(), callback));
+                for (ByteString encoded : page.getKvsList()) {
+                    KeyValue row = KeyValue.parseFrom(encoded);
+                    CiphertextHeader header = CiphertextHeader.of(row.getValue());
+                    if (header != null && !state.canDecrypt(row.getKey(), header)) {
+                        newest = Math.max(newest, row.getModRevision());
+                    }
+                    request.setKey(row.getKey().concat(ByteString.copyFrom(new byte[1])));
+                }
+            } while (page.getMore());
+        }
+        return newest;
     }
 
     /** The next rows below any prefix that matters; null if there are none. */
@@ -68,6 +115,7 @@ final class UpstreamRows {
                         .build();
                 RangeResponse response =
                         Answers.await(callback -> upstream.range(RequestContext.INTERNAL, request, callback));
+                scannedRevision = response.getHeader().getRevision();
                 if (response.getKvsCount() > 0) {
                     return response;
                 }

@@ -1,0 +1,33 @@
+package io.garboard.encryption.cipher;
+
+import com.google.protobuf.ByteString;
+import io.garboard.encryption.keyring.Keyring;
+import org.jspecify.annotations.Nullable;
+
+/** The data key that an encrypted value names in its header. Reading it needs no key. */
+public record CiphertextHeader(Keyring.Id keyring, int epoch) {
+
+    /** Null if the value does not have the magic number, format version and minimum length of a ciphertext. */
+    public static @Nullable CiphertextHeader of(ByteString value) {
+        if (value.size() < ValueCipher.OVERHEAD_BYTES
+                || value.byteAt(EncryptedValue.VERSION_OFFSET) != EncryptedValue.VERSION) {
+            return null;
+        }
+        byte[] header = value.substring(0, EncryptedValue.SALT_OFFSET).toByteArray();
+        return ValueCipher.isEncrypted(header)
+                ? new CiphertextHeader(
+                        Keyring.Id.read(header, EncryptedValue.KEYRING_OFFSET), EncryptedValue.epoch(header, 0))
+                : null;
+    }
+
+    /** Whether a keyring has this key, and has not retired it. */
+    public boolean isIn(Keyring candidate) {
+        return candidate.id().equals(keyring)
+                && candidate.epoch(epoch).filter(found -> !found.isRetired()).isPresent();
+    }
+
+    @Override
+    public String toString() {
+        return "epoch " + Integer.toUnsignedString(epoch) + " of keyring " + keyring;
+    }
+}

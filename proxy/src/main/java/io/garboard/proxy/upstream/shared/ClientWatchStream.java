@@ -1,0 +1,34 @@
+package io.garboard.proxy.upstream.shared;
+
+import io.garboard.core.error.EtcdError;
+import io.garboard.core.service.WatchStream;
+import io.garboard.etcd.wire.WatchResponse;
+import org.jspecify.annotations.Nullable;
+
+/** A watch stream above encryption. It ends with an error rather than deliver ciphertext or skip the event. */
+final class ClientWatchStream extends ForwardingWatchStream {
+
+    private final Runnable onReady;
+    private volatile boolean failed;
+
+    ClientWatchStream(WatchStream stream, Runnable onReady) {
+        super(stream);
+        this.onReady = onReady;
+    }
+
+    @Override
+    public @Nullable WatchResponse poll() {
+        WatchResponse next = failed ? null : stream.poll();
+        if (next != null && next.getEventsList().stream().anyMatch(Ciphertexts::inEvent)) {
+            failed = true;
+            onReady.run();
+            return null;
+        }
+        return next;
+    }
+
+    @Override
+    public @Nullable EtcdError ended() {
+        return failed ? EtcdError.VALUE_UNREADABLE : stream.ended();
+    }
+}

@@ -1,0 +1,41 @@
+package io.garboard.proxy.upstream.shared;
+
+import io.garboard.core.error.EtcdError;
+import io.garboard.core.service.WatchStream;
+import io.garboard.etcd.rpc.WatchCreateRequest;
+import org.jspecify.annotations.Nullable;
+
+/** Passes everything but {@link #poll} on to another stream. */
+abstract class ForwardingWatchStream implements WatchStream {
+
+    final WatchStream stream;
+
+    ForwardingWatchStream(WatchStream stream) {
+        this.stream = stream;
+    }
+
+    @Override
+    public void create(WatchCreateRequest request) {
+        stream.create(request);
+    }
+
+    @Override
+    public void cancel(long watchId) {
+        stream.cancel(watchId);
+    }
+
+    @Override
+    public void requestProgress() {
+        stream.requestProgress();
+    }
+
+    @Override
+    public @Nullable EtcdError ended() {
+        return stream.ended();
+    }
+
+    @Override
+    public void close() {
+        stream.close();
+    }
+}

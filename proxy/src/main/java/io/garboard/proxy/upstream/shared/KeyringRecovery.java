@@ -1,0 +1,154 @@
+package io.garboard.proxy.upstream.shared;
+
+import com.google.protobuf.ByteString;
+import io.garboard.core.command.EncryptionState;
+import io.garboard.core.command.Reencryption;
+import io.garboard.core.service.Answers;
+import io.garboard.core.service.KvService;
+import io.garboard.core.service.RequestContext;
+import io.garboard.etcd.rpc.Compare;
+import io.garboard.etcd.rpc.Compare.CompareResult;
+import io.garboard.etcd.rpc.Compare.CompareTarget;
+import io.garboard.etcd.rpc.TxnRequest;
+import io.garboard.etcd.wire.TxnResponse;
+import io.garboard.proxy.upstream.shared.ProxyRegister.Register;
+import java.io.IOException;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Handles a state that no proxy wrote: its key was deleted or overwritten directly in the upstream, or the upstream was restored.
+ *
+ * <p>The stored values decide. A state is used for writes only if it has the key of every ciphertext. If the stored state does
+ * not and the one in memory does, that one is written back. If neither does, writes are blocked, since a second keyring would
+ * leave no single state that decrypts everything. Confined to one thread.
+ */
+final class KeyringRecovery {
+
+    private static final Logger LOG = LoggerFactory.getLogger(KeyringRecovery.class);
+    private static final String KEY = SharedState.KEY.toStringUtf8();
+
+    /** A check reads every value under the prefixes, so a failed one is not repeated at once. */
+    private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    private final KvService upstream;
+    private final UpstreamRows rows;
+    private final SharedStateKey shared;
+    private final LongSupplier nanoClock;
+
+    /** The mod revision of the state that was last checked; -1 before the first check. */
+    private long checkedRevision = -1;
+
+    private long checkedNanos;
+    private long seenNanos;
+
+    KeyringRecovery(KvService upstream, UpstreamRows rows, SharedStateKey shared, LongSupplier nanoClock) {
+        this.upstream = upstream;
+        this.rows = rows;
+        this.shared = shared;
+        this.nanoClock = nanoClock;
+    }
+
+    /**
+     * Brings this proxy's state and the stored one into agreement, or sets {@link SharedStateKey#error}.
+     *
+     * @param known the current state from before {@code read} was requested
+     * @param configured the prefixes in this proxy's configuration
+     */
+    void reconcile(SharedState known, Register read, List<ByteString> configured) throws IOException {
+        SharedState stored = read.encryption();
+        long now = nanoClock.getAsLong();
+        boolean isDue;
+        if (shared.error().isEmpty()) {
+            // While this proxy was cut off, a keyring may have been created and lost.
+            boolean wasAway = known.keyring() == null && now - seenNanos > ProxyRegister.CURRENT_NANOS;
+            isDue = checkedRevision < 0
+                    || wasAway
+                    || stored.modRevision() < known.modRevision()
+                    || !stored.follows(known);
+        } else {
+            isDue = stored.modRevision() != checkedRevision || now - checkedNanos > RETRY_NANOS;
+        }
+        if (isDue) {
+            report(check(known, stored, read.revision(), configured));
+            checkedRevision = stored.modRevision();
+            checkedNanos = nanoClock.getAsLong();
+        }
+        shared.publish(stored);
+        seenNanos = nanoClock.getAsLong();
+    }
+
+    /** Returns the error, or an empty text. */
+    private String check(SharedState known, SharedState stored, long revision, List<ByteString> configured)
+            throws IOException {
+        Set<Prefix> prefixes = new LinkedHashSet<>(Prefix.of(known.state()));
+        prefixes.addAll(Prefix.of(stored.state()));
+        configured.forEach(prefix -> prefixes.add(new Prefix(prefix)));
+        long unreadable = rows.newestUnreadable(stored, prefixes, revision);
+        // Even if no current value needs the keyring, history may, and new values must not be stored in clear.
+        boolean isLost = stored.keyring() == null && !configured.isEmpty();
+        boolean isRolledBack = stored.modRevision() > known.modRevision() && known.follows(stored);
+        if (known.keyring() != null
+                && (unreadable > 0 || ((isLost || isRolledBack) && !stored.follows(known)))
+                && rows.newestUnreadable(known, prefixes, revision) == 0) {
+            writeBack(known, stored, revision);
+            return "";
+        }
+        if (unreadable > 0) {
+            return "the keyring in " + KEY
+                    + " was deleted or replaced: it has no key for the value written at revision " + unreadable
+                    + ". Restore it from that revision or from a snapshot; see \"Lost keyring\" in docs/migration.md";
+        }
+        if (stored.isMalformed()) {
+            return KEY
+                    + " does not hold a valid keyring. Restore it, or delete it in the upstream if nothing is encrypted";
+        }
+        if (stored.conflictsWith(known)) {
+            // The unwrapped keys in memory never go back to an earlier generation.
+            return "the upstream was restored to an older keyring than this proxy has in memory. Restart this proxy";
+        }
+        shared.adopt(stored, known);
+        return "";
+    }
+
+    private void writeBack(SharedState known, SharedState stored, long revision) throws IOException {
+        // Values may have been written under other rules meanwhile, so re-encryption starts over.
+        EncryptionState state = known.state().toBuilder()
+                .setReencryption(Reencryption.newBuilder()
+                        .setNumber(known.state().getReencryption().getNumber() + 1)
+                        .setEndRevision(revision))
+                .build();
+        TxnRequest.Builder txn =
+                TxnRequest.newBuilder().addCompare(stored.isCurrent()).addSuccess(SharedState.write(state));
+
+        // Another proxy may have encrypted a value with the stored keyring since the scan.
+        for (Prefix prefix : Prefix.of(stored.state())) {
+            txn.addCompare(Compare.newBuilder()
+                    .setKey(prefix.start())
+                    .setRangeEnd(prefix.end())
+                    .setTarget(CompareTarget.MOD)
+                    .setResult(CompareResult.LESS)
+                    .setModRevision(revision + 1));
+        }
+        TxnResponse response = Answers.await(callback -> upstream.txn(RequestContext.INTERNAL, txn.build(), callback));
+        if (!response.getSucceeded()) {
+            throw new IOException("the upstream changed while " + KEY + " was being restored; retrying");
+        }
+        shared.adopt(SharedState.of(state, response.getHeader().getRevision()), known);
+        LOG.warn("{} was deleted or overwritten in the upstream; restored it from this proxy's memory", KEY);
+    }
+
+    private void report(String error) {
+        if (!error.isEmpty()) {
+            LOG.error("writes under encrypted prefixes are blocked: {}", error);
+        } else if (!shared.error().isEmpty()) {
+            LOG.info("the keyring matches the stored values again");
+        }
+        shared.setError(error);
+    }
+}

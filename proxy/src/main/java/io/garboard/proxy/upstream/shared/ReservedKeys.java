@@ -1,0 +1,38 @@
+package io.garboard.proxy.upstream.shared;
+
+import com.google.protobuf.ByteString;
+import io.garboard.core.encryption.KeyPrefixes;
+import io.garboard.core.service.CopyMark;
+import io.garboard.core.service.ProxyKeys;
+import io.garboard.core.service.Takeover;
+import io.garboard.etcd.rpc.DeleteRangeRequest;
+import java.util.List;
+import java.util.Set;
+
+/** Decides which client requests would change the {@link ProxyKeys}. */
+final class ReservedKeys {
+
+    static final String ERROR =
+            "garboard: /garboard/encryption and /garboard/proxies/ are reserved for the proxies' keyring,"
+                    + " without which encrypted values are lost. Leave these keys and their leases out of the request";
+
+    private static final ByteString NAMESPACE = ByteString.copyFromUtf8("/garboard");
+    private static final KeyPrefixes PREFIXES = KeyPrefixes.of(List.of(ProxyKeys.ENCRYPTION, ProxyKeys.PROXIES));
+    private static final Set<ByteString> MIGRATION = Set.of(CopyMark.KEY, Takeover.KEY, Takeover.SWITCHING_KEY);
+
+    private ReservedKeys() {}
+
+    /** Whether proxies or migrations read this key directly from the upstream. */
+    static boolean isInternal(ByteString key) {
+        return ProxyKeys.contains(key) || MIGRATION.contains(key);
+    }
+
+    /** @param inUse whether any proxy encrypts; if none does, a client may delete the whole key space, as in etcd */
+    static boolean areDeletedBy(DeleteRangeRequest request, boolean inUse) {
+        ByteString key = request.getKey();
+        if (request.getRangeEnd().isEmpty()) {
+            return ProxyKeys.contains(key);
+        }
+        return (inUse || key.startsWith(NAMESPACE)) && PREFIXES.intersect(key, request.getRangeEnd());
+    }
+}
