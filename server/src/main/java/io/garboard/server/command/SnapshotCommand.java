@@ -5,6 +5,7 @@ import io.garboard.core.backup.SavedState.Summary;
 import io.garboard.proxy.client.MemberClient;
 import io.garboard.proxy.client.SnapshotSave;
 import io.garboard.server.wiring.Restoration;
+import io.garboard.server.wiring.SnapshotDecryption;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -171,13 +172,22 @@ final class SnapshotCommand {
                             names = "--encryption-config",
                             paramLabel = "FILE",
                             required = true,
-                            description = "The server's, which says where the key is.")
+                            description = "The server's or the proxy's, which says where the key is.")
                     Path encryptionConfig,
             @Option(names = "--plugin-dir", paramLabel = "DIR", description = "Where a third party's key service is.")
                     @Nullable
-                    Path pluginDir)
+                    Path pluginDir,
+            @Option(
+                            names = "--keep-proxy-encryption",
+                            description = "Decrypt only what the server encrypted, not what a proxy did.")
+                    boolean keepProxyEncryption)
             throws IOException {
-        long values = Restoration.decrypt(file, target, encryptionConfig, pluginDir);
+        if (keepProxyEncryption) {
+            long values = Restoration.decrypt(file, target, encryptionConfig, pluginDir);
+            out.println(target + " is in clear except for values that a proxy encrypted: decrypted=" + values);
+            return;
+        }
+        long values = SnapshotDecryption.run(file, target, encryptionConfig, pluginDir);
         out.println(target + " has everything in clear: decrypted=" + values);
     }
 }
