@@ -173,6 +173,21 @@ final class UpstreamSuccessionTest {
     }
 
     @Test
+    void aRestartedProxyIgnoresAnUpstreamWhoseAlarmsWereDisarmed() throws Exception {
+        try (RunningProxy old = new RunningProxy();
+                RunningProxy next = new RunningProxy()) {
+            old.client(KVBlockingStub.class).put(put(Takeover.SWITCHING_KEY, CopyMark.valueOf(FakeMember.CLUSTER_ID)));
+            takeOver(next);
+            next.client(KVBlockingStub.class).put(put("new"));
+
+            try (UpstreamChain proxy = UpstreamChain.withSuccessor(old, next)) {
+                assertThat(proxy.client(KVBlockingStub.class).range(GET).getCount())
+                        .isOne();
+            }
+        }
+    }
+
+    @Test
     void aProxyThatStartsLaterNeedsTheSuccessorAlone() throws Exception {
         try (RunningProxy old = new RunningProxy();
                 RunningProxy next = new RunningProxy()) {

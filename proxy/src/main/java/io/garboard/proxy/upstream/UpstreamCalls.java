@@ -65,6 +65,15 @@ final class UpstreamCalls {
 
         void begin() {
             asked = clusters.inUse();
+            if (method.changes() && !context.isInternal()) {
+                // A replaced cluster accepts writes again once its alarms are disarmed.
+                clusters.ifTrue(context, asked, this::send, this::again);
+            } else {
+                send();
+            }
+        }
+
+        private void send() {
             UpstreamCalls.begin(asked, method, context, request, this);
         }
 

@@ -1,24 +1,20 @@
 package io.garboard.proxy.upstream;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
-import io.garboard.core.service.CopyMark;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.Takeover;
-import io.garboard.etcd.mvcc.KeyValue;
+import io.garboard.core.service.TakeoverObserver;
+import io.garboard.etcd.rpc.AlarmMember;
 import io.garboard.etcd.rpc.AlarmRequest;
 import io.garboard.etcd.rpc.AlarmResponse;
 import io.garboard.etcd.rpc.KVGrpc;
 import io.garboard.etcd.rpc.MaintenanceGrpc;
-import io.garboard.etcd.rpc.RangeRequest;
-import io.garboard.etcd.rpc.RequestOp;
 import io.garboard.etcd.rpc.TxnRequest;
-import io.garboard.etcd.wire.RangeResponse;
 import io.garboard.etcd.wire.TxnResponse;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
@@ -44,12 +40,6 @@ final class UpstreamSuccession implements AutoCloseable {
             EtcdMethod.reads(MaintenanceGrpc.getAlarmMethod(), AlarmResponse.parser());
     private static final EtcdMethod<TxnRequest, TxnResponse> MARKS =
             EtcdMethod.reads(KVGrpc.getTxnMethod(), TxnResponse.parser());
-    private static final TxnRequest BOTH_MARKS = TxnRequest.newBuilder()
-            .addSuccess(RequestOp.newBuilder()
-                    .setRequestRange(RangeRequest.newBuilder().setKey(CopyMark.KEY)))
-            .addSuccess(RequestOp.newBuilder()
-                    .setRequestRange(RangeRequest.newBuilder().setKey(Takeover.KEY)))
-            .build();
 
     private static final long ANSWER_MILLIS = 1_000;
     private static final long LOOK_MILLIS = Takeover.TRUE_MILLIS / 3;
@@ -82,19 +72,21 @@ final class UpstreamSuccession implements AutoCloseable {
     private final Semaphore hurry = new Semaphore(0);
 
     // Confined to whoever looks.
-    /** Of the upstream; empty if it has not been reached. An etcd 3.4 does not say it with its alarms. */
-    private ByteString upstreamId = ByteString.EMPTY;
+    private final @Nullable TakeoverObserver observer;
     /** When the last look began that found no fence. */
     private long openNanos;
     /** Whether the upstream has an alarm in earnest. */
     private boolean isAlarmed;
 
     private String trouble = "";
+    private boolean reportedUnknown;
 
     /** @param successor null if none is expected: then this costs nothing */
     UpstreamSuccession(UpstreamEndpoints upstream, @Nullable UpstreamEndpoints successor) {
         this.upstream = upstream;
         this.successor = successor;
+        this.observer =
+                successor == null ? null : new TakeoverObserver(probe(upstream), probe(successor), System::nanoTime);
         this.use = new Use(upstream, System.nanoTime());
         thread.setDaemon(true);
     }
@@ -120,27 +112,13 @@ final class UpstreamSuccession implements AutoCloseable {
             return;
         }
         long began = System.nanoTime();
-        while (!begin(next)) {
+        while (!look(next)) {
             if (TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began) > timeoutMillis) {
                 throw new IOException("it is not known which is in use, " + upstream + " or " + next + ": " + trouble);
             }
             TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
         }
         thread.start();
-    }
-
-    private boolean begin(UpstreamEndpoints next) throws InterruptedException {
-        // At its address there may be a copy by now that is to take over from somebody else.
-        Marks marks = marks(upstream);
-        if (marks == null) {
-            return hasTakenOver(next);
-        }
-        if (marks.isCopy()) {
-            tell(upstream + " is a copy that is not in use");
-            return hasTakenOver(next);
-        }
-        upstreamId = marks.id;
-        return look(next);
     }
 
     /**
@@ -209,34 +187,43 @@ final class UpstreamSuccession implements AutoCloseable {
     /** Whether one of both was found to be in use. */
     private boolean look(UpstreamEndpoints next) throws InterruptedException {
         long began = System.nanoTime();
-        AlarmResponse alarms = ask(upstream, ALARMS, AlarmRequest.getDefaultInstance());
-        if (alarms != null && !Takeover.isFenced(alarms.getAlarmsList())) {
-            openNanos = began;
-            isAlarmed = alarms.getAlarmsList().stream().anyMatch(alarm -> !Takeover.isFence(alarm));
-            use = new Use(upstream, began + TimeUnit.MILLISECONDS.toNanos(Takeover.TRUE_MILLIS));
-            return true;
-        }
-        return hasTakenOver(next);
-    }
-
-    /** Goes over to the successor if that is in use. */
-    private boolean hasTakenOver(UpstreamEndpoints next) throws InterruptedException {
-        long began = System.nanoTime();
-        Marks marks = marks(next);
-        if (marks == null) {
-            return false;
-        }
-        if (marks.isSuccessorOf(upstreamId)) {
-            use = new Use(next, 0);
-            LOG.warn("{} has taken the place of {}", next, upstream);
-            upstream.endStreams(next + " has taken its place");
-            return true;
-        }
-        if (began - use.untilNanos > 0) {
-            // Nobody had begun to use it then, so what the upstream had answered was true.
-            use = new Use(upstream, began);
+        TakeoverObserver takeover = Objects.requireNonNull(observer);
+        TakeoverObserver.Verdict verdict = takeover.check();
+        switch (verdict) {
+            case UPSTREAM -> {
+                openNanos = began;
+                isAlarmed = takeover.isAlarmed();
+                reportedUnknown = false;
+                use = new Use(upstream, began + TimeUnit.MILLISECONDS.toNanos(Takeover.TRUE_MILLIS));
+                return true;
+            }
+            case SUCCESSOR -> {
+                use = new Use(next, 0);
+                LOG.warn("{} has taken the place of {}", next, upstream);
+                upstream.endStreams(next + " has taken its place");
+                return true;
+            }
+            case PENDING -> {
+                if (began - use.untilNanos > 0) {
+                    // Nobody had begun to use it then, so what the upstream had answered was true.
+                    use = new Use(upstream, began);
+                }
+            }
+            case UNKNOWN -> reportUnknown(next, takeover.isSwitching());
         }
         return false;
+    }
+
+    private void reportUnknown(UpstreamEndpoints next, boolean isSwitching) {
+        if (!reportedUnknown) {
+            reportedUnknown = true;
+            LOG.warn(
+                    "requests wait: {} {}, and {} does not confirm a takeover. Check both clusters, or restart this proxy"
+                            + " without --successor and with the cluster in use as --upstream",
+                    upstream,
+                    isSwitching ? "may have been replaced" : "is unreachable, fenced or an unused copy",
+                    next);
+        }
     }
 
     /** Passes on what is certain by now, or asks again. */
@@ -257,43 +244,19 @@ final class UpstreamSuccession implements AutoCloseable {
         doubtful.addAll(stillDoubtful);
     }
 
-    /**
-     * What a cluster says of its past.
-     *
-     * @param id its own, as in {@link CopyMark#valueOf}
-     * @param original what it is a copy of; itself if it is being copied, empty if neither
-     * @param predecessor whose place it has taken, or its original had; empty for none
-     */
-    private record Marks(ByteString id, ByteString original, ByteString predecessor) {
+    private TakeoverObserver.Probe probe(UpstreamEndpoints cluster) {
+        return new TakeoverObserver.Probe() {
+            @Override
+            public @Nullable List<AlarmMember> alarms() throws InterruptedException {
+                AlarmResponse response = ask(cluster, ALARMS, AlarmRequest.getDefaultInstance());
+                return response == null ? null : response.getAlarmsList();
+            }
 
-        boolean isCopy() {
-            return !original.isEmpty() && !original.equals(id);
-        }
-
-        /** @param upstreamId empty if it is not known */
-        boolean isSuccessorOf(ByteString upstreamId) {
-            return !isCopy() && !predecessor.isEmpty() && (upstreamId.isEmpty() || upstreamId.equals(predecessor));
-        }
-    }
-
-    private @Nullable Marks marks(UpstreamEndpoints cluster) throws InterruptedException {
-        TxnResponse marks = ask(cluster, MARKS, BOTH_MARKS);
-        return marks == null
-                ? null
-                : new Marks(
-                        CopyMark.valueOf(marks.getHeader().getClusterId()),
-                        value(marks.getResponses(0).getResponseRange()),
-                        value(marks.getResponses(1).getResponseRange()));
-    }
-
-    private static ByteString value(RangeResponse range) {
-        try {
-            return range.getKvsCount() == 0
-                    ? ByteString.EMPTY
-                    : KeyValue.parseFrom(range.getKvs(0)).getValue();
-        } catch (InvalidProtocolBufferException e) {
-            throw new IllegalStateException("a row that cannot be read", e);
-        }
+            @Override
+            public @Nullable TxnResponse read(TxnRequest request) throws InterruptedException {
+                return ask(cluster, MARKS, request);
+            }
+        };
     }
 
     /** Null if there is no answer. */

@@ -3,6 +3,7 @@ package io.garboard.proxy.fake;
 import com.google.protobuf.ByteString;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.mvcc.AnswerBuffer;
+import io.garboard.core.service.CopyMark;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
@@ -194,18 +195,26 @@ public final class FakeKv implements KvService {
 
     @Override
     public void txn(RequestContext context, TxnRequest request, ResponseCallback<TxnResponse> callback) {
+        if (request.getSuccessCount() > 0
+                && request.getSuccess(0).getRequestRange().getKey().equals(CopyMark.KEY)) {
+            // A proxy in front reads the migration keys at any time, which a test's settings are not meant for.
+            callback.succeed(ranges(request));
+            return;
+        }
         this.context = context;
         txns.incrementAndGet();
-        answer(callback, () -> {
-            TxnResponse.Builder response =
-                    TxnResponse.newBuilder().setHeader(member.header()).setSucceeded(true);
-            for (RequestOp operation : request.getSuccessList()) {
-                if (operation.hasRequestRange()) {
-                    response.addResponses(ResponseOp.newBuilder().setResponseRange(range(operation.getRequestRange())));
-                }
+        answer(callback, () -> ranges(request));
+    }
+
+    private TxnResponse ranges(TxnRequest request) {
+        TxnResponse.Builder response =
+                TxnResponse.newBuilder().setHeader(member.header()).setSucceeded(true);
+        for (RequestOp operation : request.getSuccessList()) {
+            if (operation.hasRequestRange()) {
+                response.addResponses(ResponseOp.newBuilder().setResponseRange(range(operation.getRequestRange())));
             }
-            return response.build();
-        });
+        }
+        return response.build();
     }
 
     @Override

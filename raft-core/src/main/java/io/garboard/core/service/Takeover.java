@@ -28,6 +28,12 @@ public final class Takeover {
     /** Its value names the cluster whose place was taken, as in {@link CopyMark#valueOf}. */
     public static final ByteString KEY = ByteString.copyFromUtf8("/garboard/took-over-from");
 
+    /**
+     * Written to the old cluster, with its own id, before the fence goes up. Unlike the fence it survives {@code etcdctl alarm
+     * disarm}, and tells proxies that only the new cluster knows which one is in use.
+     */
+    public static final ByteString SWITCHING_KEY = ByteString.copyFromUtf8("/garboard/switching-from");
+
     /** For so long after a look at the fence began, what is read is true. */
     public static final long TRUE_MILLIS = 600;
 

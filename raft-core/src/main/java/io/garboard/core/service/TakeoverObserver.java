@@ -1,0 +1,164 @@
+package io.garboard.core.service;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.garboard.etcd.mvcc.KeyValue;
+import io.garboard.etcd.rpc.AlarmMember;
+import io.garboard.etcd.rpc.RangeRequest;
+import io.garboard.etcd.rpc.RequestOp;
+import io.garboard.etcd.rpc.TxnRequest;
+import io.garboard.etcd.wire.RangeResponse;
+import io.garboard.etcd.wire.TxnResponse;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/** A proxy's side of {@link Takeover}: finds out whether the upstream or its successor is in use. Confined to one thread. */
+public final class TakeoverObserver {
+
+    private static final TxnRequest READ_MARKS = TxnRequest.newBuilder()
+            .addSuccess(read(CopyMark.KEY))
+            .addSuccess(read(Takeover.KEY))
+            .addSuccess(read(Takeover.SWITCHING_KEY))
+            .build();
+
+    /** Blocking, linearizable reads of one cluster. Each returns null if the cluster does not answer. */
+    public interface Probe {
+
+        @Nullable
+        List<AlarmMember> alarms() throws InterruptedException;
+
+        @Nullable
+        TxnResponse read(TxnRequest request) throws InterruptedException;
+    }
+
+    /** The result of one check. */
+    public enum Verdict {
+        /** The upstream is in use, until at least {@link Takeover#TRUE_MILLIS} after the check began. */
+        UPSTREAM,
+        /** The upstream is fenced or down, and the successor had not taken over when the check began. */
+        PENDING,
+        /** The successor is in use. This is final. */
+        SUCCESSOR,
+        /** Neither cluster may be used. */
+        UNKNOWN
+    }
+
+    private final Probe upstream;
+    private final Probe successor;
+    private final LongSupplier nanoClock;
+
+    /** Null until the upstream has answered. */
+    private @Nullable Marks known;
+
+    private boolean wasInUse;
+    private long inUseNanos;
+    private boolean isAlarmed;
+
+    public TakeoverObserver(Probe upstream, Probe successor, LongSupplier nanoClock) {
+        this.upstream = upstream;
+        this.successor = successor;
+        this.nanoClock = nanoClock;
+    }
+
+    public Verdict check() throws InterruptedException {
+        long began = nanoClock.getAsLong();
+        List<AlarmMember> alarms = upstream.alarms();
+        boolean isUnfenced = alarms != null && !Takeover.isFenced(alarms);
+        // A whole takeover does not fit between two checks that are this close.
+        boolean missedNothing =
+                wasInUse && nanoClock.getAsLong() - inUseNanos < TimeUnit.MILLISECONDS.toNanos(Takeover.TRUE_MILLIS);
+        Verdict verdict = isUnfenced && missedNothing
+                ? Verdict.UPSTREAM
+                : decide(alarms == null && known != null ? null : marks(upstream), isUnfenced);
+        if (alarms != null && verdict == Verdict.UPSTREAM) {
+            wasInUse = true;
+            inUseNanos = began;
+            isAlarmed = alarms.stream().anyMatch(alarm -> !Takeover.isFence(alarm));
+        }
+        return verdict;
+    }
+
+    private Verdict decide(@Nullable Marks own, boolean isUnfenced) throws InterruptedException {
+        // The upstream's address may by now belong to the target of the next migration.
+        boolean isCopy = own != null && own.isCopy();
+        if (own != null && !isCopy) {
+            known = own;
+        }
+        boolean isWritable = isUnfenced && own != null && !isCopy;
+        if (isWritable && wasInUse && !isSwitching()) {
+            return Verdict.UPSTREAM;
+        }
+        Marks next = marks(successor);
+        if (next != null && hasTakenOver(next)) {
+            return Verdict.SUCCESSOR;
+        }
+        if (isCopy || (isSwitching() && (next == null || !next.isCopy()))) {
+            return Verdict.UNKNOWN;
+        }
+        if (isWritable) {
+            return Verdict.UPSTREAM;
+        }
+        return next == null ? Verdict.UNKNOWN : Verdict.PENDING;
+    }
+
+    private boolean hasTakenOver(Marks next) {
+        if (next.isCopy() || next.takeover.getValue().isEmpty()) {
+            return false;
+        }
+        Marks own = known;
+        if (own == null) {
+            // It took over from some cluster, but may have been replaced in turn.
+            return !next.isSwitching();
+        }
+        // If a cluster id was reused, each names the other: the later takeover counts.
+        return next.takeover.getValue().equals(own.id)
+                && next.takeover.getModRevision() > own.takeover.getModRevision();
+    }
+
+    /** Whether a switch away from the upstream was started and not rolled back, as far as is known. */
+    public boolean isSwitching() {
+        return known != null && known.isSwitching();
+    }
+
+    /** Whether the upstream had an alarm other than a fence when it was last seen in use. */
+    public boolean isAlarmed() {
+        return isAlarmed;
+    }
+
+    /** A cluster's id and its migration keys; a missing key is an empty row. */
+    private record Marks(ByteString id, KeyValue copyOf, KeyValue takeover, KeyValue switching) {
+
+        boolean isCopy() {
+            return !copyOf.getValue().isEmpty() && !copyOf.getValue().equals(id);
+        }
+
+        boolean isSwitching() {
+            return switching.getValue().equals(id);
+        }
+    }
+
+    private static @Nullable Marks marks(Probe cluster) throws InterruptedException {
+        TxnResponse rows = cluster.read(READ_MARKS);
+        return rows == null
+                ? null
+                : new Marks(
+                        CopyMark.valueOf(rows.getHeader().getClusterId()), row(rows, 0), row(rows, 1), row(rows, 2));
+    }
+
+    private static KeyValue row(TxnResponse rows, int index) {
+        RangeResponse range = rows.getResponses(index).getResponseRange();
+        try {
+            return range.getKvsCount() == 0 ? KeyValue.getDefaultInstance() : KeyValue.parseFrom(range.getKvs(0));
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalStateException("the cluster sent a malformed row", e);
+        }
+    }
+
+    private static RequestOp read(ByteString key) {
+        return RequestOp.newBuilder()
+                .setRequestRange(RangeRequest.newBuilder().setKey(key))
+                .build();
+    }
+}
