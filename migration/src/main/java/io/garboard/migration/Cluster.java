@@ -5,6 +5,7 @@ import io.garboard.core.error.EtcdError;
 import io.garboard.core.error.EtcdError.GrpcCode;
 import io.garboard.core.service.Answers;
 import io.garboard.core.service.Answers.RefusedException;
+import io.garboard.core.service.CopyMark;
 import io.garboard.core.service.Member;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
@@ -13,12 +14,15 @@ import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.Compare;
 import io.garboard.etcd.rpc.Compare.CompareResult;
 import io.garboard.etcd.rpc.Compare.CompareTarget;
+import io.garboard.etcd.rpc.DeleteRangeRequest;
 import io.garboard.etcd.rpc.HashKVRequest;
 import io.garboard.etcd.rpc.HashKVResponse;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.etcd.rpc.RequestOp;
 import io.garboard.etcd.rpc.TxnRequest;
+import io.garboard.etcd.wire.DeleteRangeResponse;
+import io.garboard.etcd.wire.PutResponse;
 import io.garboard.etcd.wire.RangeResponse;
 import io.garboard.etcd.wire.TxnResponse;
 import java.io.IOException;
@@ -102,6 +106,36 @@ public record Cluster(String name, Member member, RequestContext context) {
         RangeRequest request = RangeRequest.newBuilder().setKey(key).build();
         RangeResponse response = ask((member, context, callback) -> member.kv().range(context, request, callback));
         return response.getKvsCount() == 0 ? null : KeyValue.parseFrom(response.getKvs(0));
+    }
+
+    /** The number of keys at a revision. */
+    long count(long revision) throws IOException {
+        RangeRequest request = RangeRequest.newBuilder()
+                .setKey(ANY)
+                .setRangeEnd(ANY)
+                .setRevision(revision)
+                .setCountOnly(true)
+                .build();
+        return this.<RangeResponse>ask(
+                        (member, context, callback) -> member.kv().range(context, request, callback))
+                .getCount();
+    }
+
+    /** Sets a key to this cluster's id, unless it has that value. */
+    void putOwnId(ByteString key) throws IOException {
+        ByteString value = CopyMark.valueOf(id());
+        if (!value.equals(value(key))) {
+            PutRequest request =
+                    PutRequest.newBuilder().setKey(key).setValue(value).build();
+            var unused = this.<PutResponse>ask(
+                    (member, context, callback) -> member.kv().put(context, request, callback));
+        }
+    }
+
+    void delete(ByteString key) throws IOException {
+        DeleteRangeRequest request = DeleteRangeRequest.newBuilder().setKey(key).build();
+        var unused = this.<DeleteRangeResponse>ask(
+                (member, context, callback) -> member.kv().deleteRange(context, request, callback));
     }
 
     private RangeResponse read(long revision) throws IOException {

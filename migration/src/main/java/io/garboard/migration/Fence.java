@@ -1,5 +1,7 @@
 package io.garboard.migration;
 
+import io.garboard.core.error.EtcdError;
+import io.garboard.core.service.Answers.RefusedException;
 import io.garboard.core.service.Takeover;
 import io.garboard.etcd.rpc.AlarmMember;
 import io.garboard.etcd.rpc.AlarmRequest;
@@ -15,10 +17,12 @@ import java.util.concurrent.TimeUnit;
 final class Fence {
 
     private final Cluster cluster;
+    private final Scheduler scheduler;
     private final long id = Takeover.fenceId(new SplittableRandom().nextInt());
     private long raisedNanos;
 
-    Fence(Cluster cluster) {
+    Fence(Cluster cluster, Scheduler scheduler) {
+        this.scheduler = scheduler;
         this.cluster = cluster;
     }
 
@@ -38,20 +42,37 @@ final class Fence {
     }
 
     void raise() throws IOException {
+        try {
+            cluster.putOwnId(Takeover.SWITCHING_KEY);
+        } catch (RefusedException e) {
+            // A cluster that is out of space, or fenced already, can still be left.
+            if (e.error() != EtcdError.NO_SPACE && e.error() != EtcdError.CORRUPT) {
+                throw e;
+            }
+        }
         change(AlarmAction.ACTIVATE, id, AlarmType.NOSPACE);
         change(AlarmAction.ACTIVATE, id, AlarmType.CORRUPT);
-        raisedNanos = System.nanoTime();
+        raisedNanos = scheduler.nanoTime();
     }
 
     /** Returns when no proxy passes on any more what it has read there. */
     void awaitSilence() throws InterruptedException {
-        TimeUnit.NANOSECONDS.sleep(
-                raisedNanos + TimeUnit.MILLISECONDS.toNanos(Takeover.PAUSE_MILLIS) - System.nanoTime());
+        scheduler.sleep(raisedNanos + TimeUnit.MILLISECONDS.toNanos(Takeover.PAUSE_MILLIS) - scheduler.nanoTime());
     }
 
     /** Whether there is one, of this attempt or of another one, which may be about to succeed. */
     boolean isUp() throws IOException {
-        return Takeover.isFenced(alarm(AlarmAction.GET, 0, AlarmType.NONE));
+        // An attempt that was killed between its two alarms blocks writes too.
+        return alarm(AlarmAction.GET, 0, AlarmType.NONE).stream().anyMatch(Takeover::isFence);
+    }
+
+    /** Fails if this attempt's fence was removed: the cluster may have accepted writes since. */
+    void requireIntact() throws IOException {
+        if (alarm(AlarmAction.GET, 0, AlarmType.NONE).stream()
+                .noneMatch(alarm -> alarm.getMemberID() == id && alarm.getAlarm() == AlarmType.CORRUPT)) {
+            throw new IOException(
+                    "the alarms of " + cluster.name() + " were disarmed during the switch: run the command again");
+        }
     }
 
     /** Takes back what this attempt has raised. */

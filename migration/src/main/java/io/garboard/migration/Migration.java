@@ -1,17 +1,14 @@
 package io.garboard.migration;
 
-import com.google.protobuf.ByteString;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.service.Answers.RefusedException;
 import io.garboard.core.service.CopyMark;
+import io.garboard.core.service.ProxyKeys;
+import io.garboard.core.service.Takeover;
 import io.garboard.etcd.rpc.AuthStatusRequest;
 import io.garboard.etcd.rpc.AuthStatusResponse;
 import io.garboard.etcd.rpc.CompactionRequest;
 import io.garboard.etcd.rpc.CompactionResponse;
-import io.garboard.etcd.rpc.DeleteRangeRequest;
-import io.garboard.etcd.rpc.PutRequest;
-import io.garboard.etcd.wire.DeleteRangeResponse;
-import io.garboard.etcd.wire.PutResponse;
 import io.garboard.migration.RevisionStream.Change;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
@@ -39,15 +36,14 @@ public final class Migration implements AutoCloseable {
     private static final int ATTEMPTS_MAX = 20;
     private static final long PAUSE_MILLIS = 500;
 
-    /** Where {@code garboard proxy} keeps the state of encryption. */
-    private static final ByteString PROXIES_ENCRYPT = ByteString.copyFromUtf8("/garboard/encryption");
-
     private final Cluster source;
     private final Cluster target;
     private final Consumer<String> progress;
     private final LeaseMirror leases;
     private final Fence fence;
     private final Promotion promotion;
+    private final DivergenceCheck divergence;
+    private final Scheduler scheduler;
     private final Thread renewals = new Thread(this::renew, "leases");
     private final RevisionStream changes;
     private final RevisionWriter writer;
@@ -67,12 +63,22 @@ public final class Migration implements AutoCloseable {
      * @throws IOException with a text that says what to do if not
      */
     public Migration(Cluster source, Cluster target, Consumer<String> progress) throws IOException {
+        this(source, target, progress, Scheduler.SYSTEM);
+    }
+
+    Migration(Cluster source, Cluster target, Consumer<String> progress, Scheduler scheduler) throws IOException {
+        this.scheduler = scheduler;
         this.source = source;
         this.target = target;
         this.progress = progress;
         this.leases = new LeaseMirror(source, target);
-        this.fence = new Fence(source);
+        this.fence = new Fence(source, scheduler);
         this.promotion = new Promotion(source, target);
+        this.divergence = new DivergenceCheck(source, target, promotion.markRevision());
+        if (fence.isUp()) {
+            progress.accept(source.name() + " is fenced by an earlier --switch and rejects writes:"
+                    + " complete the switch, or cancel it with --give-up");
+        }
         long written = target.revision();
         if (!promotion.isPossible()) {
             throw new IOException(target.name() + " is no copy that waits to take the place of " + source.name()
@@ -86,13 +92,13 @@ public final class Migration implements AutoCloseable {
                     + target.name() + " ends at " + written + ": begin anew with a later copy");
         }
         this.changes = new RevisionStream(source, written + 1);
-        this.writer = new RevisionWriter(target, written);
+        this.writer = new RevisionWriter(target, written, scheduler);
         renewals.setDaemon(true);
         // First of all: in an etcd leases end while the rest is looked at.
         var unused = leases.align(0, this::requireCopy);
-        renewals.start();
+        scheduler.start(renewals);
         alignCompaction();
-        if (source.value(PROXIES_ENCRYPT) != null) {
+        if (source.value(ProxyKeys.ENCRYPTION) != null) {
             progress.accept("proxies keep the state of encryption in " + source.name()
                     + ": what they have encrypted can be" + " read at " + target.name() + " through proxies alone");
         }
@@ -142,6 +148,7 @@ public final class Migration implements AutoCloseable {
 
     /** Writes what comes, until the thread is interrupted. */
     public void follow() throws IOException, InterruptedException {
+        requireNoDivergence();
         while (true) {
             follow(0);
         }
@@ -152,19 +159,22 @@ public final class Migration implements AutoCloseable {
         long told = 0;
         long enoughBehind = enoughBehindAtFirst;
         while (true) {
-            Change change = changes.next(LOOK_MILLIS);
+            Change change = scheduler.poll(changes, LOOK_MILLIS);
             if (change != null) {
                 write(change);
             } else {
                 writer.flush();
             }
-            long now = System.nanoTime();
+            long now = scheduler.nanoTime();
             if (change == null || now - told > TimeUnit.MILLISECONDS.toNanos(LOOK_MILLIS)) {
                 told = now;
                 if (!leaseTrouble.isEmpty()) {
                     throw new IOException(leaseTrouble);
                 }
                 long behind = source.revision() - writer.written();
+                if (behind <= 0) {
+                    requireNoDivergence();
+                }
                 progress.accept(target.name() + " is at revision " + writer.written() + ", " + behind + " behind "
                         + source.name());
                 if (behind < enoughBehind) {
@@ -177,6 +187,11 @@ public final class Migration implements AutoCloseable {
     }
 
     private void write(Change change) throws IOException, InterruptedException {
+        // Without its mark the target would pass for a cluster in use.
+        if (change.events().stream().anyMatch(event -> event.getKv().getKey().equals(CopyMark.KEY))) {
+            throw new IOException(CopyMark.KEY.toStringUtf8() + " was changed in " + source.name()
+                    + ", which cancels the migration: restart it with a new copy");
+        }
         leases.prepare(change);
         writer.write(change);
         if (comparison != null) {
@@ -190,6 +205,11 @@ public final class Migration implements AutoCloseable {
             throw new IOException(target.name() + " is no copy of " + source.name()
                     + " any more: another one has switched, or given it up");
         }
+    }
+
+    private void requireNoDivergence() throws IOException, InterruptedException {
+        requireCopy();
+        divergence.run();
     }
 
     private void alignNowAndThen(long now) throws IOException, InterruptedException {
@@ -232,23 +252,24 @@ public final class Migration implements AutoCloseable {
      * @return the revision that both are at
      */
     public long switchOver() throws IOException, InterruptedException {
-        follow(NEARLY_ALL_BEHIND);
         // Writes wait already if an attempt was killed.
         boolean isFenced = fence.isUp();
-        if (!isFenced) {
-            // What is compared is read from disks else, while writes wait.
-            progress.accept("reading all that " + source.name() + " has once");
-            source.warm();
-            follow(NEARLY_ALL_BEHIND);
-        }
         undecided = false;
         try {
+            requireNoDivergence();
+            follow(NEARLY_ALL_BEHIND);
+            if (!isFenced) {
+                // What is compared is read from disks else, while writes wait.
+                progress.accept("reading all that " + source.name() + " has once");
+                source.warm();
+                follow(NEARLY_ALL_BEHIND);
+            }
             Comparison same = compareAll();
             comparison = same;
             follow(NEARLY_ALL_BEHIND);
             writer.flush();
             same.requireSameChanges();
-            long began = System.nanoTime();
+            long began = scheduler.nanoTime();
             isFenced = true;
             fence.raise();
             long last = source.revision();
@@ -261,9 +282,10 @@ public final class Migration implements AutoCloseable {
             fence.awaitSilence();
             requireSameUsers();
             requireUntouched(last);
+            fence.requireIntact();
             promote();
             progress.accept("both are equal at revision " + last + "; " + source.name() + " has taken no writes for "
-                    + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began) + " ms");
+                    + TimeUnit.NANOSECONDS.toMillis(scheduler.nanoTime() - began) + " ms");
             return last;
         } catch (IOException | InterruptedException | RuntimeException e) {
             if (isFenced) {
@@ -318,7 +340,7 @@ public final class Migration implements AutoCloseable {
         // What is under way may be all: nothing follows that could be waited for.
         writer.flush();
         while (writer.written() < last) {
-            Change change = changes.next(LOOK_MILLIS);
+            Change change = scheduler.poll(changes, LOOK_MILLIS);
             if (change != null) {
                 write(change);
             }
@@ -335,7 +357,8 @@ public final class Migration implements AutoCloseable {
                 if (!undecided) {
                     fence.lower();
                 }
-                if (!fence.isUp()) {
+                if (!undecided && !fence.isUp()) {
+                    source.delete(Takeover.SWITCHING_KEY);
                     progress.accept("nothing was changed: " + source.name() + " takes writes again");
                     return;
                 }
@@ -347,7 +370,7 @@ public final class Migration implements AutoCloseable {
                 undecided = false;
                 fence.lowerAll();
             } catch (IOException e) {
-                TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
+                scheduler.sleep(TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS));
             }
         }
         progress.accept(source.name() + " STILL TAKES NO WRITES, since it or " + target.name()
@@ -356,13 +379,7 @@ public final class Migration implements AutoCloseable {
 
     /** Has the source say that copies of it, saved from now on, are to be kept equal to it. */
     public static void mark(Cluster source) throws IOException {
-        ByteString value = CopyMark.valueOf(source.id());
-        if (!value.equals(source.value(CopyMark.KEY))) {
-            PutRequest request =
-                    PutRequest.newBuilder().setKey(CopyMark.KEY).setValue(value).build();
-            var unused = source.<PutResponse>ask(
-                    (member, context, callback) -> member.kv().put(context, request, callback));
-        }
+        source.putOwnId(CopyMark.KEY);
     }
 
     private void alignLeases(long last) throws IOException {
@@ -383,11 +400,9 @@ public final class Migration implements AutoCloseable {
             throw new IOException(
                     target.name() + " has taken over: what is written there would be lost. Migrate back instead");
         }
-        new Fence(source).lowerAll();
-        DeleteRangeRequest mark =
-                DeleteRangeRequest.newBuilder().setKey(CopyMark.KEY).build();
-        var unused = source.<DeleteRangeResponse>ask(
-                (member, context, callback) -> member.kv().deleteRange(context, mark, callback));
+        new Fence(source, Scheduler.SYSTEM).lowerAll();
+        source.delete(Takeover.SWITCHING_KEY);
+        source.delete(CopyMark.KEY);
     }
 
     @Override

@@ -48,6 +48,10 @@ final class Promotion {
         return markRevision > 0;
     }
 
+    long markRevision() {
+        return markRevision;
+    }
+
     /** Whether the target is in use in place of the source. */
     boolean isDone() throws IOException {
         return sourceId.equals(target.value(Takeover.KEY)) && target.value(CopyMark.KEY) == null;
@@ -55,10 +59,7 @@ final class Promotion {
 
     /** Has the target be in use; false if it was given up. */
     boolean promote() throws IOException {
-        DeleteRangeRequest mark =
-                DeleteRangeRequest.newBuilder().setKey(CopyMark.KEY).build();
-        return ifCopy(RequestOp.newBuilder().setRequestDeleteRange(mark).build(), put(Takeover.KEY, sourceId))
-                || isDone();
+        return ifCopy(delete(CopyMark.KEY), delete(Takeover.SWITCHING_KEY), put(Takeover.KEY, sourceId)) || isDone();
     }
 
     /**
@@ -74,6 +75,12 @@ final class Promotion {
             return false;
         }
         throw new IOException(target.name() + " is neither this copy of " + source.name() + " nor in its place");
+    }
+
+    private static RequestOp delete(ByteString key) {
+        return RequestOp.newBuilder()
+                .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(key))
+                .build();
     }
 
     private static RequestOp put(ByteString key, ByteString value) {

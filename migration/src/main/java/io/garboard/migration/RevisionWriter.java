@@ -52,6 +52,7 @@ final class RevisionWriter {
             .build();
 
     private final Cluster target;
+    private final Scheduler scheduler;
     private final Deque<Pending> underWay = new ArrayDeque<>();
     private long bytes;
     private long written;
@@ -96,7 +97,8 @@ final class RevisionWriter {
     }
 
     /** @param written the revision that the target has now */
-    RevisionWriter(Cluster target, long written) {
+    RevisionWriter(Cluster target, long written, Scheduler scheduler) {
+        this.scheduler = scheduler;
         this.target = target;
         this.written = written;
     }
@@ -152,7 +154,7 @@ final class RevisionWriter {
                         + trouble + hint(trouble));
             }
             if (attempt > 0) {
-                TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
+                scheduler.sleep(TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS));
             }
             if (goOn()) {
                 return;
