@@ -95,8 +95,11 @@ class ControlPlaneMoveTest {
     }
 
     private void move(ServerProcess from, ServerProcess to, ControlPlane plane, String name) throws Exception {
-        Copies.make(from, to, directory);
-        try (MigrateProcess migrate = new MigrateProcess(directory, from, to, "--switch")) {
+        Copies.restore(from, to, directory);
+        try (MigrateProcess migrate = new MigrateProcess(directory, from, to, "--switch", "--wait")) {
+            Await.until(
+                    Duration.ofMinutes(2), migrate::told, () -> migrate.told().contains("waiting for"));
+            to.start();
             for (int i = 0; migrate.isAlive(); i++) {
                 plane.deploy(name + "-" + i, PODS / 4);
             }

@@ -25,6 +25,13 @@ public final class Copies {
      */
     public static void make(ServerProcess from, ServerProcess to, Path directory, String... access)
             throws IOException, InterruptedException {
+        restore(from, to, directory, access);
+        to.start();
+    }
+
+    /** The same without starting it. */
+    public static void restore(ServerProcess from, ServerProcess to, Path directory, String... access)
+            throws IOException, InterruptedException {
         String file = directory.resolve(from.clientPort() + ".db").toString();
         List<String> save = new ArrayList<>(List.of("migrate", "--from", from.endpoint(), "--save", file));
         save.addAll(List.of(access));
@@ -36,6 +43,5 @@ public final class Copies {
             restore.addAll(List.of("--backend", to.kind() == ServerKind.GARBOARD_SQLITE ? "sqlite" : "lmdb"));
         }
         Tool.of(to.kind()).output(restore.toArray(String[]::new));
-        to.start();
     }
 }

@@ -86,6 +86,12 @@ final class MigrateCommand implements Callable<Integer> {
                     "Have the old cluster take writes again if it does not after --switch was ended, and the new one never take over.")
     private boolean giveUp;
 
+    @Option(
+            names = "--wait",
+            description = "Wait for the new cluster to start. If it is an etcd, run this command first:"
+                    + " leases expire there unless this command renews them.")
+    private boolean waitForTarget;
+
     MigrateCommand(PrintWriter out) {
         this.out = out;
     }
@@ -104,7 +110,7 @@ final class MigrateCommand implements Callable<Integer> {
                 return 0;
             }
             String url = Objects.requireNonNull(to);
-            try (RemoteCluster next = new RemoteCluster(accessToNew(url))) {
+            try (RemoteCluster next = connectToNew(url)) {
                 if (giveUp) {
                     Migration.giveUp(old.cluster(), next.cluster());
                     out.println(from + " takes writes");
@@ -116,6 +122,14 @@ final class MigrateCommand implements Callable<Integer> {
             }
         }
         return 0;
+    }
+
+    private RemoteCluster connectToNew(String url) throws IOException, InterruptedException {
+        if (!waitForTarget) {
+            return new RemoteCluster(accessToNew(url));
+        }
+        out.println("waiting for " + url + ": start it now");
+        return RemoteCluster.await(accessToNew(url));
     }
 
     /** Members of both are in the same place as a rule, with certificates of one authority. */
@@ -139,6 +153,8 @@ final class MigrateCommand implements Callable<Integer> {
             SnapshotSave.run(client, file, progress::left);
         }
         out.println("saved at " + file + ": restore the new cluster from it, start it, and go on with --to");
+        out.println(
+                "if the new cluster is an etcd, run --to with --wait before starting it, so that no lease expires there");
     }
 
     private void migrate(RemoteCluster old, RemoteCluster next) throws IOException, InterruptedException {

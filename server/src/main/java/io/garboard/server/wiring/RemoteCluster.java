@@ -62,10 +62,19 @@ public final class RemoteCluster implements AutoCloseable {
 
     /** @throws IOException if nobody answers there. A user that is not taken is told by the first request */
     public RemoteCluster(Access access) throws IOException, InterruptedException {
+        this(access, ANSWER_MILLIS);
+    }
+
+    /** Waits without a time limit for a cluster that is yet to be started. */
+    public static RemoteCluster await(Access access) throws IOException, InterruptedException {
+        return new RemoteCluster(access, Long.MAX_VALUE);
+    }
+
+    private RemoteCluster(Access access, long timeoutMillis) throws IOException, InterruptedException {
         loops = new EventLoops(1, "cluster");
         member = new UpstreamMember(access.config(), null, loops);
         try {
-            member.awaitAnswer(ANSWER_MILLIS);
+            member.awaitAnswer(timeoutMillis);
             cluster = new Cluster(access.endpoints, member, RequestContext.INTERNAL);
         } catch (IOException | InterruptedException | RuntimeException e) {
             close();
