@@ -15,14 +15,15 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the commands of docs/moving.md as they are printed, with other directories and ports. */
+/** Runs the commands of docs/migration.md as they are printed, with other directories and ports. */
 @Tag("conformance")
-class MovingGuideTest {
+class MigrationGuideTest {
 
     private static final List<Integer> PORTS = List.of(2379, 2380, 3379, 4379, 4380);
 
@@ -96,9 +97,9 @@ class MovingGuideTest {
                 "--cert-file=" + certificates.path("server.crt"),
                 "--key-file=" + certificates.path("server.key"),
                 "--trusted-ca-file=" + certificates.path("ca.crt"))) {
-            Process proxy = start(Runbook.section("moving.md", "Start a proxy"), Map.of());
+            Process proxy = start(Runbook.section("migration.md", "Start a proxy"), Map.of());
             etcdctl(url(3379), "put", "a", "before");
-            Runbook there = Runbook.section("moving.md", "The way there");
+            Runbook there = Runbook.section("migration.md", "From etcd to Garboard");
             run(there);
             run(there);
             final Process garboard = start(there, Map.of());
@@ -120,11 +121,12 @@ class MovingGuideTest {
                             url(4379),
                             "--name node1",
                             "--name node1 --successor=" + url(2379)));
-            Runbook back = Runbook.section("moving.md", "Into an etcd again");
+            Runbook back = Runbook.section("migration.md", "From Garboard to etcd");
             run(back);
             run(back);
+            Process migrate = start(back, Map.of());
             start(back, Map.of());
-            assertThat(run(back)).contains("may be stopped");
+            assertThat(migrate.onExit().get(5, TimeUnit.MINUTES).exitValue()).isZero();
             assertThat(back.isDone()).isTrue();
             garboard.destroy();
             assertThat(etcdctl(url(3379), "get", "a", "--print-value-only")).isEqualTo("there\n");
@@ -140,6 +142,6 @@ class MovingGuideTest {
     private Process restart(Process proxy, Map<String, String> changes) throws IOException, InterruptedException {
         proxy.destroy();
         proxy.waitFor();
-        return start(Runbook.section("moving.md", "Start a proxy"), changes);
+        return start(Runbook.section("migration.md", "Start a proxy"), changes);
     }
 }
