@@ -91,12 +91,22 @@ final class KeyringSimulation {
         checkStored(ValueCipher.OVERHEAD_BYTES);
         runUntil(state -> MemberEncryption.oldestEpoch(state) > 1, this::rotateOnce);
         checkStored(ValueCipher.OVERHEAD_BYTES);
+        turnOff();
+        return crashes > 0;
+    }
+
+    void runAnnouncedOnly() throws Exception {
+        roundsToDamage = 0;
+        runUntil(state -> state.getFormerPrefixesCount() > 0, proxy -> {});
+        turnOff();
+    }
+
+    private void turnOff() throws Exception {
         prefixes = List.of();
         running.clear();
         runUntil(state -> state.getKeyring().isEmpty(), proxy -> {});
         checkStored(0);
         checkRead(upstream.member);
-        return crashes > 0;
     }
 
     private void rotateOnce(SteppedProxy proxy) throws Exception {
@@ -154,7 +164,8 @@ final class KeyringSimulation {
             isRemembered = false;
         }
         for (int i = 0; i < (isRemembered ? 2 : 6); i++) {
-            on(i % 2, this::clientThatMayFail);
+            on(0, this::clientThatMayFail);
+            on(1, this::clientThatMayFail);
             round();
         }
         try {

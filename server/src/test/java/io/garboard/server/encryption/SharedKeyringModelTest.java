@@ -47,6 +47,13 @@ final class SharedKeyringModelTest {
         }
     }
 
+    @Test
+    void turnedOffWhileOnlyAnnounced(@TempDir Path directory) throws Exception {
+        try (MemberUnderTest upstream = MemberUnderTest.plain(directory)) {
+            new KeyringSimulation(upstream.inner(), 1, 0).runAnnouncedOnly();
+        }
+    }
+
     private static boolean run(MemberUnderTest upstream, long seed, int step) {
         try {
             return new KeyringSimulation(upstream.inner(), seed, step).run();

@@ -2,7 +2,6 @@ package io.garboard.proxy.upstream.shared;
 
 import com.google.protobuf.ByteString;
 import io.garboard.core.command.EncryptionState;
-import io.garboard.core.command.Reencryption;
 import io.garboard.core.service.Answers;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.RequestContext;
@@ -118,11 +117,7 @@ final class KeyringRecovery {
 
     private void writeBack(SharedState known, SharedState stored, long revision) throws IOException {
         // Values may have been written under other rules meanwhile, so re-encryption starts over.
-        EncryptionState state = known.state().toBuilder()
-                .setReencryption(Reencryption.newBuilder()
-                        .setNumber(known.state().getReencryption().getNumber() + 1)
-                        .setEndRevision(revision))
-                .build();
+        EncryptionState state = SharedStateChanges.reencrypting(known.state(), revision);
         TxnRequest.Builder txn =
                 TxnRequest.newBuilder().addCompare(stored.isCurrent()).addSuccess(SharedState.write(state));
 

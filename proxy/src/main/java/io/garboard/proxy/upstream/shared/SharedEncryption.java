@@ -126,6 +126,7 @@ public final class SharedEncryption implements EncryptionService, AutoCloseable 
                     && register.isSettled()
                     && shared.error().isEmpty();
             if (leads) {
+                withdrawAnnouncement();
                 forgetHistory();
             }
             lastTrouble = "";
@@ -336,6 +337,20 @@ public final class SharedEncryption implements EncryptionService, AutoCloseable 
                                         .setValue(row.getValue())
                                         .setIgnoreLease(true))))
                 .build();
+    }
+
+    /** If encryption is turned off between its announcement and its start, the keyring goes after a re-encryption too. */
+    private void withdrawAnnouncement() throws IOException {
+        SharedState now = shared.current();
+        PeerEncryptionResponse own = ownAnswer();
+        if (now.keyring() != null
+                && !now.state().hasReencryption()
+                && own.getConfigured()
+                && own.getPrefixesCount() == 0) {
+            EncryptionState next = SharedStateChanges.reencrypting(now.state(), now.modRevision());
+            TxnRequest.Builder txn = TxnRequest.newBuilder().addCompare(now.isCurrent());
+            var unused = Answers.<EncryptionState>await(callback -> shared.replace(txn, List.of(), next, callback));
+        }
     }
 
     /** Once all history from before is compacted, what was needed for it alone goes. */

@@ -3,6 +3,7 @@ package io.garboard.proxy.upstream.shared;
 import com.google.protobuf.ByteString;
 import io.garboard.core.command.EncryptionChange;
 import io.garboard.core.command.EncryptionState;
+import io.garboard.core.command.Reencryption;
 import io.garboard.core.encryption.StateChanges;
 import java.util.HashSet;
 import java.util.Set;
@@ -30,6 +31,15 @@ final class SharedStateChanges {
                 .clearFormerPrefixes()
                 .addAllFormerPrefixes(known)
                 .setStartReencryption(false)
+                .build();
+    }
+
+    /** With a new re-encryption, which looks at every value. */
+    static EncryptionState reencrypting(EncryptionState state, long revision) {
+        return state.toBuilder()
+                .setReencryption(Reencryption.newBuilder()
+                        .setNumber(state.getReencryption().getNumber() + 1)
+                        .setEndRevision(revision))
                 .build();
     }
 
