@@ -15,8 +15,13 @@ public final class BackupListing {
     private BackupListing() {}
 
     /** Prints the ranges, oldest history first. {@code warnings} hears of gaps that hide a history's newest state. */
-    public static void print(BackupStore store, Catalog catalog, Consumer<String> lines, Consumer<String> warnings) {
-        List<BackupHistory> histories = new ArrayList<>(catalog.histories());
+    public static void print(
+            BackupStore store,
+            Catalog catalog,
+            List<BackupHistory> wanted,
+            Consumer<String> lines,
+            Consumer<String> warnings) {
+        List<BackupHistory> histories = new ArrayList<>(wanted);
         Collections.reverse(histories);
         Set<String> heads =
                 catalog.heads().stream().map(BackupHistory::timeline).collect(Collectors.toSet());

@@ -50,7 +50,7 @@ final class ChangeCapture {
     }
 
     private void write(Position from, MemberState state, Instant now) throws IOException, InterruptedException {
-        BackupFile file = from.timeline().file(now, state, from.file());
+        BackupFile file = from.timeline().file(clock.instant(), state, from.file());
         Path path = spool.directory().resolve(file.name());
         boolean done = false;
         try {

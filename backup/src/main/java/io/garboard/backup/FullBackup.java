@@ -70,6 +70,9 @@ final class FullBackup {
             return;
         }
         List<CompletableFuture<BackupFile>> asked = takeRequests();
+        if (asked.isEmpty() && keeper.awaitsMarks()) {
+            return;
+        }
         try {
             Timeline timeline = keeper.step();
             if (asked.isEmpty() && !isDue(timeline.saved())) {
@@ -126,7 +129,7 @@ final class FullBackup {
         Instant now = clock.instant();
         var unused = member.revision();
         try (MemberState state = MemberState.after(member.service(), 0)) {
-            BackupFile file = timeline.file(now, state, null);
+            BackupFile file = timeline.file(clock.instant(), state, null);
             if (!timeline.mark(file, ByteString.EMPTY)) {
                 throw new IOException(OTHER_MEMBER);
             }

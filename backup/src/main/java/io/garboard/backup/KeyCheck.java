@@ -2,6 +2,7 @@ package io.garboard.backup;
 
 import com.google.protobuf.ByteString;
 import io.garboard.spi.backup.BackupStore;
+import io.garboard.spi.encryption.KeyServiceException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.NoSuchFileException;
@@ -66,6 +67,13 @@ final class KeyCheck {
                     if (count++ == 0 || file.isFull()) {
                         LOG.error("a backup that is kept cannot be read any more: {}: {}", file.name(), e.getMessage());
                     }
+                } catch (IOException e) {
+                    if (e.getCause() instanceof KeyServiceException) {
+                        throw e;
+                    }
+                    // An outage fails the listing too, and is retried. One corrupt file must not stop the check.
+                    var unused = store.list();
+                    LOG.error("a backup that is kept is corrupt: {}: {}", file.name(), e.getMessage());
                 }
             }
         }

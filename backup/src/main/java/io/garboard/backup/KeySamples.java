@@ -12,15 +12,19 @@ final class KeySamples {
     /** A writer keeps its data key for an hour; see {@link EncryptedStore}. */
     private static final long PERIOD_SECONDS = Duration.ofMinutes(30).toSeconds();
 
+    private static final int ALL_UP_TO = 200;
+
     private KeySamples() {}
 
-    /** All full backups, and each writer's first and last change file of each period. Format 2 names no writer. */
+    /** All of a few files; of many, the full backups and each timeline's first and last change file of each period. */
     static List<BackupFile> of(List<BackupFile> files) {
+        if (files.size() <= ALL_UP_TO) {
+            return files;
+        }
         Set<BackupFile> samples = new TreeSet<>();
         Map<String, BackupFile> lasts = new HashMap<>();
         for (BackupFile file : files) {
             if (file.isFull()
-                    || file.isFormat2()
                     || lasts.put(file.timeline() + "/" + file.time().getEpochSecond() / PERIOD_SECONDS, file) == null) {
                 samples.add(file);
             }

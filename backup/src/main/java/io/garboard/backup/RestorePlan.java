@@ -55,7 +55,7 @@ public record RestorePlan(
         RestorePlan plan = target.plan(sources.get(0));
         List<BackupFile> replaced = heads.size() == 1 ? List.of(heads.get(0).last()) : List.of();
         return new RestorePlan(target, plan.history, plan.chain, plan.revision, replaced, plan.warnings)
-                .warnOfEmptyTimelines(catalog);
+                .warnOfSuccessors(catalog);
     }
 
     /** The history itself if it has the target, or else the nearest ones that it replaces. */
@@ -89,11 +89,17 @@ public record RestorePlan(
                 + histories.stream().map(history -> "\n  " + history.describe()).collect(Collectors.joining()));
     }
 
-    /** A link is the only trace of a timeline whose files were all lost, or never arrived. */
-    private RestorePlan warnOfEmptyTimelines(Catalog catalog) {
-        if (target instanceof RestoreTarget.AtRevision) {
+    private RestorePlan warnOfSuccessors(Catalog catalog) {
+        if (!(target instanceof RestoreTarget.Newest)) {
             return this;
         }
+        for (BackupHistory head : catalog.heads()) {
+            if (!head.timeline().equals(history.timeline())
+                    && catalog.ancestry(head.timeline()).includes(history.last())) {
+                return warning("this is not the cluster's newest state: it was replaced by " + head.describe());
+            }
+        }
+        // A link is the only trace of a timeline whose files were all lost, or never arrived.
         return catalog.links().stream()
                 .filter(link -> link.parent().equals(end().timeline())
                         && link.index() >= end().index()
@@ -134,9 +140,13 @@ public record RestorePlan(
         if (other.isEmpty() || (!byRevision && BackupHistory.end(other).index() < end().index())) {
             throw new IOException(failure.getMessage() + ". " + alternative(history, intact), failure);
         }
-        return new RestorePlan(target, rest, other, revision, replaced, warnings)
+        RestorePlan plan = new RestorePlan(target, rest, other, revision, replaced, warnings)
                 .warning(failure.getMessage() + ". Using the chain from "
                         + other.get(0).name() + " without it");
+        return plan.end().index() >= end().index()
+                ? plan
+                : plan.warning("that chain ends at " + plan.end().time() + ", not at " + end().time()
+                        + ": changes to users, authentication and leases in between are lost");
     }
 
     static String alternative(BackupHistory history, List<BackupFile> intact) {

@@ -109,10 +109,17 @@ public sealed interface RestoreTarget {
         if (next == null) {
             return gap(history, intact, "the newest files are missing");
         }
-        if (intact.isEmpty()) {
-            return gap(history, intact, "a full backup before " + next.name() + " is missing");
+        if (next.isFull()) {
+            return gap(history, intact, "the files before " + next.name() + " have expired or are missing");
         }
-        if (!next.isFull() && next.afterIndex() <= reached) {
+        if (intact.isEmpty()) {
+            return gap(
+                    history,
+                    intact,
+                    "the full backup before " + next.name() + " is missing, or the link from timeline "
+                            + next.timeline() + " to its parent");
+        }
+        if (next.afterIndex() <= reached) {
             return gap(history, intact, next.name() + " has a new keyring, and its full backup is missing");
         }
         return gap(

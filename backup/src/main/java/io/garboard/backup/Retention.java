@@ -38,13 +38,14 @@ public record Retention(Duration all, Duration daily, Duration weekly, Duration 
             kept.addAll(window(head, keepFrom));
             head.files().stream().filter(file -> !own.includes(file)).forEach(kept::add);
         }
-        kept.addAll(newestProven(catalog));
-        kept.addAll(firsts(catalog, now.minus(daily), LocalDate::toEpochDay));
+        List<BackupHistory> histories = catalog.histories();
+        kept.addAll(newestProven(histories));
+        kept.addAll(firsts(histories, now.minus(daily), LocalDate::toEpochDay));
         kept.addAll(firsts(
-                catalog,
+                histories,
                 now.minus(weekly),
                 day -> 100L * day.get(IsoFields.WEEK_BASED_YEAR) + day.get(IsoFields.WEEK_OF_WEEK_BASED_YEAR)));
-        kept.addAll(firsts(catalog, now.minus(monthly), day -> 100L * day.getYear() + day.getMonthValue()));
+        kept.addAll(firsts(histories, now.minus(monthly), day -> 100L * day.getYear() + day.getMonthValue()));
         Catalog left = store.only(file -> kept.contains(file) || !ancestry.includes(file));
         List<String> superfluous = new ArrayList<>();
         catalog.files().stream()
@@ -93,19 +94,26 @@ public record Retention(Duration all, Duration daily, Duration weekly, Duration 
                 .files();
     }
 
-    private static List<BackupFile> newestProven(Catalog catalog) {
-        return catalog.histories().stream()
+    private static List<BackupFile> newestProven(List<BackupHistory> histories) {
+        return histories.stream()
                 .flatMap(history -> history.newestProof().map(history::chainOf).stream())
                 .findFirst()
                 .orElse(List.of());
     }
 
+    /** For each history by itself, so that an obsolete one cannot take the place of the live one's. */
+    private static List<BackupFile> firsts(
+            List<BackupHistory> histories, Instant since, Function<LocalDate, Long> period) {
+        return histories.stream()
+                .flatMap(history -> firsts(history, since, period).stream())
+                .toList();
+    }
+
     /** The first full file of each period since some time. */
-    private static List<BackupFile> firsts(Catalog catalog, Instant since, Function<LocalDate, Long> period) {
+    private static List<BackupFile> firsts(BackupHistory history, Instant since, Function<LocalDate, Long> period) {
         Set<Long> periods = new HashSet<>();
-        return catalog.files().stream()
+        return history.files().stream()
                 .filter(file -> file.isFull() && file.time().isAfter(since))
-                .sorted(Comparator.comparing(BackupFile::time))
                 .filter(file -> periods.add(period.apply(LocalDate.ofInstant(file.time(), ZoneOffset.UTC))))
                 .toList();
     }

@@ -22,6 +22,8 @@ final class SavedChain {
     /** When the member's state was last seen to be that of the newest file. */
     private Instant confirmed = Instant.EPOCH;
 
+    private boolean auditPending;
+
     /** The store has taken a file that holds everything up to {@code asOf}. */
     synchronized void add(BackupFile file, Instant asOf) {
         replace(List.of(), List.of(file));
@@ -45,7 +47,7 @@ final class SavedChain {
         files.addAll(listed);
         if (!files.isEmpty() && files.last().index() > newestIndex) {
             newestIndex = files.last().index();
-            confirmed = files.last().time();
+            confirmed = files.last().time().minusSeconds(1);
         }
         chain = new BackupHistory("", List.copyOf(files), List.of()).newestChain();
         if (!chain.isEmpty()) {
@@ -56,9 +58,14 @@ final class SavedChain {
 
     /** Nothing has changed since a file was captured. That counts only once the store has it. */
     synchronized void confirm(BackupFile captured, Instant now) {
-        if (captured.index() <= newestIndex) {
+        if (captured.index() <= newestIndex && !auditPending) {
             confirmed = now;
         }
+    }
+
+    /** An idle cluster uploads nothing, so only the audit can show that the store is gone. */
+    synchronized void auditPending(boolean pending) {
+        auditPending = pending;
     }
 
     /** The self-test failed on this file. */
@@ -96,7 +103,7 @@ final class SavedChain {
     /** Up to when everything can be restored; 1970 if nothing can. */
     synchronized Instant time() {
         return restorable()
-                .map(end -> end.index() == newestIndex ? confirmed : end.time())
+                .map(end -> end.index() == newestIndex ? confirmed : end.time().minusSeconds(1))
                 .orElse(Instant.EPOCH);
     }
 

@@ -48,10 +48,15 @@ final class Timeline {
         return ended || (id.startsWith(UNMARKED) && member.service().canMark());
     }
 
-    /** Names a captured state; {@code parent} is null for a full backup. */
-    BackupFile file(Instant time, MemberState state, @Nullable BackupFile parent) {
+    /**
+     * Names a captured state.
+     *
+     * @param now after the capture. It is rounded up, so that a restore to a time includes no later write
+     * @param parent null for a full backup
+     */
+    BackupFile file(Instant now, MemberState state, @Nullable BackupFile parent) {
         return new BackupFile(
-                time,
+                now.plusSeconds(1).minusNanos(1),
                 state.revision(),
                 parent == null ? 0 : parent.revision(),
                 history,

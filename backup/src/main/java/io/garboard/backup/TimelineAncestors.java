@@ -5,6 +5,7 @@ import io.garboard.core.command.BackupMark;
 import io.garboard.core.command.BackupTimeline;
 import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -14,18 +15,25 @@ import java.util.stream.Collectors;
 
 /** The timelines that a new timeline descends from, and the links that say so in the store. Immutable. */
 final class TimelineAncestors {
+    /** For how long the previous writer of an unmarked history may go on: nothing fences it. */
+    private static final Duration HANDOVER = Duration.ofMinutes(5);
+
+    private final SavedMember member;
     private final String id;
+    private final Instant started;
 
-    /** Newest first. */
-    private final List<BackupTimeline> ancestors;
+    /** From the replicated lineage, newest first. */
+    private final List<BackupTimeline> proven;
 
-    private TimelineAncestors(String id, List<BackupTimeline> ancestors) {
+    private TimelineAncestors(SavedMember member, String id, Instant started, List<BackupTimeline> proven) {
+        this.member = member;
         this.id = id;
-        this.ancestors = ancestors;
+        this.started = started;
+        this.proven = proven;
     }
 
     /** Starts a timeline in the replicated state, which ends the one before. */
-    static TimelineAncestors start(SavedMember member, Catalog catalog, long randomId)
+    static TimelineAncestors start(SavedMember member, long randomId, Instant now)
             throws IOException, InterruptedException {
         boolean marked = member.service().canMark();
         String id = (marked ? "" : Timeline.UNMARKED) + HexFormat.of().toHexDigits(randomId);
@@ -41,22 +49,19 @@ final class TimelineAncestors {
                                 : timeline.toBuilder().setRestored(true).build());
             }
         }
-        if (ancestors.stream().allMatch(BackupTimeline::getRestored)) {
-            ancestors.addAll(presumed(member, catalog));
-        }
-        return new TimelineAncestors(id, ancestors);
+        return new TimelineAncestors(member, id, now, ancestors);
     }
 
     /**
      * The unmarked histories that are taken for this cluster's own from before an upgrade. That cannot be proven, so they
      * are replaced and never continued.
      */
-    private static List<BackupTimeline> presumed(SavedMember member, Catalog catalog)
-            throws IOException, InterruptedException {
+    private List<BackupTimeline> presumed(Catalog catalog) throws IOException, InterruptedException {
         long revision = member.revision();
         Instant created = member.created();
         return catalog.of(member.clusterId()).heads().stream()
                 .map(BackupHistory::last)
+                .filter(last -> !last.timeline().equals(id) && last.time().isBefore(started.plus(HANDOVER)))
                 .filter(last -> !last.isMarked()
                         && last.revision() <= revision
                         && !last.time().isBefore(created))
@@ -77,7 +82,12 @@ final class TimelineAncestors {
      *
      * @param starting whether to link to the parent even if it has no files: its uploads may still be in flight
      */
-    Catalog link(BackupStore store, Catalog listed, boolean starting, Instant now) throws IOException {
+    Catalog link(BackupStore store, Catalog listed, boolean starting, Instant now)
+            throws IOException, InterruptedException {
+        List<BackupTimeline> ancestors = new ArrayList<>(proven);
+        if (proven.stream().allMatch(BackupTimeline::getRestored)) {
+            ancestors.addAll(presumed(listed));
+        }
         Set<String> stored = listed.files().stream().map(BackupFile::timeline).collect(Collectors.toSet());
         Catalog catalog = listed;
         for (BackupTimeline ancestor : ancestors) {

@@ -25,7 +25,11 @@ final class TimelineKeeper {
 
     private static final Duration AUDIT_EVERY_MAX = Duration.ofMinutes(5);
 
+    /** A new or restored cluster agrees on its command format within this time. */
+    private static final Duration MARKS_WAIT = Duration.ofSeconds(10);
+
     private final SavedMember member;
+    private final Interval sinceStartup = new Interval();
     private final ChangeSpool spool;
     private final BackupStore store;
     private final InstantSource clock;
@@ -47,11 +51,17 @@ final class TimelineKeeper {
         this.store = store;
         this.clock = clock;
         this.randomIds = randomIds;
+        sinceStartup.begin(clock.instant());
         // A restored copy that shares the store must be noticed before its retention deletes anything.
         this.auditEvery = Collections.min(List.of(
                 AUDIT_EVERY_MAX,
                 config.changesEvery().multipliedBy(CHANGE_INTERVALS_PER_AUDIT),
                 config.retention().all().dividedBy(3)));
+    }
+
+    /** Whether to wait rather than start an unmarked timeline, which would cost a second full backup. */
+    boolean awaitsMarks() {
+        return !member.service().canMark() && !sinceStartup.isOver(MARKS_WAIT, clock.instant());
     }
 
     /** Returns the timeline to write, after starting or auditing it if that is due. */
@@ -69,7 +79,7 @@ final class TimelineKeeper {
     private Timeline start() throws IOException, InterruptedException {
         spool.end();
         Catalog listed = Catalog.read(store);
-        TimelineAncestors started = TimelineAncestors.start(member, listed, randomIds.getAsLong());
+        TimelineAncestors started = TimelineAncestors.start(member, randomIds.getAsLong(), clock.instant());
         Instant now = clock.instant();
         BackupHistory own = started.link(store, listed, true, now).history(started.id());
         Timeline timeline = new Timeline(
@@ -90,12 +100,16 @@ final class TimelineKeeper {
     }
 
     /** Compares the store's listing with what was uploaded, and returns the listing. */
-    Catalog audit(Timeline timeline) throws IOException {
+    Catalog audit(Timeline timeline) throws IOException, InterruptedException {
         SavedChain saved = timeline.saved();
         List<BackupFile> known = saved.files();
+        saved.auditPending(true);
+        // If this fails, it is retried at once.
+        audits.end();
         Catalog catalog = Objects.requireNonNull(ancestors).link(store, Catalog.read(store), false, clock.instant());
         BackupHistory own = catalog.history(timeline.id());
         saved.replace(known, own.files());
+        saved.auditPending(false);
         Set<BackupFile> listed = new HashSet<>(own.files());
         List<BackupFile> lost =
                 known.stream().filter(file -> !listed.contains(file)).toList();
@@ -119,14 +133,13 @@ final class TimelineKeeper {
         }
         Ancestry own = catalog.ancestry(timeline.id());
         List<String> rivals = heads.stream()
-                .filter(head ->
-                        !own.includes(head.last()) && head.last().history().clusterId() == member.clusterId())
+                .filter(head -> !own.includes(head.last()))
                 .map(BackupHistory::timeline)
                 .sorted()
                 .toList();
         if (!rivals.isEmpty() && !rivals.equals(lastRivals)) {
             LOG.warn(
-                    "the backup store holds other histories with this cluster id, so a restore needs --timeline; see garboard backup list: own={} others={}",
+                    "the backup store holds other histories, so a restore needs --timeline; see garboard backup list: own={} others={}",
                     timeline.id(),
                     rivals);
         }

@@ -177,6 +177,42 @@ class BackupTaskTest {
     }
 
     @Test
+    void anIdleClusterStopsReportingProgressWhenTheStoreIsGone() throws Exception {
+        step(10);
+        long before = task.savedMillis();
+        store.down = true;
+        now = now.plusSeconds(30);
+        assertThatThrownBy(task.fulls::step).hasMessage("the store is down");
+        task.capture.step();
+        assertThat(task.savedMillis()).isEqualTo(before);
+    }
+
+    @Test
+    void aRestoreToATimeIncludesNoLaterWrite() throws Exception {
+        step(10);
+        Instant target = now.plusSeconds(5);
+        now = now.plusMillis(700);
+        step(20);
+        assertThat(new RestoreTarget.AtTime(target).plan(task.history()).revision())
+                .isEqualTo(10);
+        assertThat(new RestoreTarget.AtTime(target.plusSeconds(1))
+                        .plan(task.history())
+                        .revision())
+                .isEqualTo(20);
+    }
+
+    @Test
+    void aLateUploadOfTheOldReleaseLeavesOneHistory() throws Exception {
+        BackupFile late = new BackupFile(now.plusSeconds(1), 15, 10, new BackupFile.History(7, now), 0);
+        storeFormat2(10);
+        step(20);
+        store.files.put(late.name(), new byte[0]);
+        now = now.plusSeconds(30);
+        step(20);
+        assertThat(Catalog.read(store).heads()).containsExactly(task.history());
+    }
+
+    @Test
     void aRequestFailsWhileTheStoreIsDown() {
         store.down = true;
         CompletableFuture<BackupFile> request = task.fulls.request();
@@ -323,8 +359,10 @@ class BackupTaskTest {
     void anUpgradeReplacesTheOldHistoryAndContinuesNoneOfIt() throws Exception {
         storeFormat2(10);
         member.canMark = false;
+        step(15);
         step(20);
         task = otherProcess();
+        step(25);
         step(30);
         member.canMark = true;
         step(40);

@@ -289,6 +289,7 @@ final class ModelRun {
         site.save();
         now = now.plusSeconds(30);
         site.save();
+        site.save();
         BackupTask task = site.save();
         Catalog catalog = Catalog.read(store);
         BackupHistory own = catalog.find(task.timeline().orElseThrow().id());

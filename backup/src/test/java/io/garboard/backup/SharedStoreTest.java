@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.garboard.encryption.local.LocalKeyFile;
 import io.garboard.spi.backup.BackupStore;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -71,6 +73,52 @@ class SharedStoreTest {
     }
 
     @Test
+    void aSupersededHistoryDoesNotTakeTheLiveOnesDailyBackup() {
+        Catalog catalog = new Catalog(
+                List.of(file(B, 0, 10), file(A, 0, 20), file(A, 0, 30), file(A, 0, 500)),
+                List.of(),
+                List.of(new TimelineLink(START, A, false, B, 10)));
+        Retention daily = new Retention(KEEP.all(), Duration.ofDays(1), Duration.ZERO, Duration.ZERO);
+        assertThat(daily.superfluous(catalog, A, START.plusSeconds(1000)))
+                .containsExactly(file(A, 0, 30).name());
+    }
+
+    @Test
+    void choosingAReplacedHistoryNamesItsSuccessor() throws IOException {
+        Catalog catalog = new Catalog(
+                List.of(file(A, 0, 10), file(B, 0, 20)), List.of(), List.of(new TimelineLink(START, B, false, A, 10)));
+        assertThat(RestorePlan.of(catalog, List.of(catalog.find(A)), new RestoreTarget.Newest())
+                        .warnings())
+                .singleElement()
+                .asString()
+                .contains("replaced by timeline " + B);
+        assertThat(RestorePlan.of(catalog, catalog.heads(), new RestoreTarget.Newest())
+                        .warnings())
+                .isEmpty();
+    }
+
+    @Test
+    void aFallbackToAnEarlierStateOfTheRevisionSaysWhatIsLost() throws IOException {
+        BackupFile full = file(A, 0, 10);
+        BackupFile users =
+                new BackupFile(START.plusSeconds(15), 10, 10, full.history(), A, 10, 15, BackupFile.Keys.NONE);
+        RestorePlan plan = new RestoreTarget.AtRevision(10).plan(new BackupHistory(A, List.of(full, users), List.of()));
+        assertThat(plan.avoiding(new UnreadableBackupException(users, "it is truncated"))
+                        .warnings())
+                .last()
+                .asString()
+                .contains("authentication", full.time().toString());
+    }
+
+    @Test
+    void aDayOfChangeFilesIsSampledAtTheEndsOfEachHalfHour() {
+        List<BackupFile> day = IntStream.range(2, 8640)
+                .mapToObj(i -> file(A, 10L * i - 10, 10L * i))
+                .toList();
+        assertThat(KeySamples.of(day)).hasSize(96).contains(day.get(0), day.get(day.size() - 1));
+    }
+
+    @Test
     void theListingNamesEveryKeyAndTheGap(@TempDir Path directory) throws Exception {
         Path path = directory.resolve("key");
         LocalKeyFile keyFile = new LocalKeyFile(path, new SecureRandom(), () -> START);
@@ -86,7 +134,7 @@ class SharedStoreTest {
         List<String> lines = new ArrayList<>();
         List<String> warnings = new ArrayList<>();
         try (BackupStore store = new EncryptedStore(files, "local", SteppedCluster.keyService(path))) {
-            BackupListing.print(store, Catalog.read(store), lines::add, warnings::add);
+            BackupListing.print(store, Catalog.read(store), Catalog.read(store).histories(), lines::add, warnings::add);
         }
         assertThat(lines)
                 .singleElement()

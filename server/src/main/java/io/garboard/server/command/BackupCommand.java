@@ -72,8 +72,13 @@ final class BackupCommand {
                 description = "Which history, if the store has several; garboard backup list prints their timelines.")
         private @Nullable String timeline;
 
-        Catalog catalog(BackupStore store) throws IOException {
-            Catalog all = Catalog.read(store);
+        List<BackupHistory> listed(Catalog all) throws IOException {
+            return timeline == null
+                    ? ofCluster(all).histories()
+                    : List.of(ofCluster(all).find(timeline));
+        }
+
+        private Catalog ofCluster(Catalog all) throws IOException {
             try {
                 return cluster == null ? all : all.of(Long.parseUnsignedLong(cluster, 16));
             } catch (NumberFormatException e) {
@@ -83,7 +88,8 @@ final class BackupCommand {
         }
 
         /** The histories that may be meant; at least one. */
-        List<BackupHistory> candidates(BackupStore store, Catalog catalog) throws IOException {
+        List<BackupHistory> candidates(BackupStore store, Catalog all) throws IOException {
+            Catalog catalog = ofCluster(all);
             if (catalog.files().isEmpty()) {
                 throw new IOException("there is nothing in the store to restore that from"
                         + (isEncrypted(store) ? ENCRYPTED : ": see garboard backup list"));
@@ -108,7 +114,7 @@ final class BackupCommand {
             throws IOException {
         try (BackupStore store = flags.open(pluginDir)) {
             Catalog catalog = Catalog.read(store);
-            BackupListing.print(store, catalog, out::println, this::warn);
+            BackupListing.print(store, catalog, flags.listed(catalog), out::println, this::warn);
             if (catalog.files().stream().noneMatch(BackupFile::isFull)) {
                 out.println("nothing can be restored" + (isEncrypted(store) ? ENCRYPTED : ""));
             }
@@ -179,7 +185,7 @@ final class BackupCommand {
             @Option(names = "--plugin-dir", paramLabel = "DIR", description = PLUGINS) @Nullable Path pluginDir)
             throws IOException {
         try (BackupStore store = flags.open(pluginDir)) {
-            Catalog catalog = flags.catalog(store);
+            Catalog catalog = Catalog.read(store);
             List<BackupHistory> histories = flags.candidates(store, catalog);
             if (histories.size() > 1) {
                 warn("the store has " + histories.size() + " histories, so a restore needs --timeline");
@@ -220,7 +226,7 @@ final class BackupCommand {
             throw new ParameterException(spec.commandLine(), "give either --to or --to-revision, which is above 0");
         }
         try (BackupStore store = flags.open(member.config().pluginDir())) {
-            Catalog catalog = flags.catalog(store);
+            Catalog catalog = Catalog.read(store);
             RestoreTarget target = time != null
                     ? new RestoreTarget.AtTime(instant(time))
                     : revision > 0 ? new RestoreTarget.AtRevision(revision) : new RestoreTarget.Newest();
