@@ -17,24 +17,24 @@
   </licenses>
 
   <modules>
-    <module>etcd-api</module>
+    <module>etcd/etcd-api</module>
     <module>api-spi</module>
-    <module>bolt-file</module>
-    <module>backend-tck</module>
+    <module>etcd/bolt-file</module>
+    <module>testing/backend-tck</module>
     <module>raft-core</module>
     <module>backend-lmdb</module>
     <module>backend-sqlite</module>
     <module>encryption</module>
-    <module>backup</module>
-    <module>console</module>
-    <module>migration</module>
-    <module>s3-test-server</module>
-    <module>backup-s3</module>
+    <module>ops/backup</module>
+    <module>ops/console</module>
+    <module>ops/migration</module>
+    <module>testing/s3-test-server</module>
+    <module>ops/backup-s3</module>
     <module>proxy</module>
     <module>server</module>
-    <module>conformance</module>
-    <module>bench</module>
-    <module>microbench</module>
+    <module>testing/conformance</module>
+    <module>testing/bench</module>
+    <module>testing/microbench</module>
   </modules>
 
   <properties>

@@ -7,6 +7,7 @@
     <groupId>io.garboard</groupId>
     <artifactId>garboard</artifactId>
     <version>0.1.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>s3-test-server</artifactId>
   <name>Garboard :: s3-test-server</name>

@@ -28,7 +28,7 @@ class BackupModelTest {
                 new ModelRun(seed, Files.createDirectory(directory.resolve("seed-" + seed)), tally).run();
             } catch (AssertionError | Exception e) {
                 throw new AssertionError(
-                        "replay: mvn -Dquickly -pl backup -am test -Dtest=BackupModelTest -Dsurefire.failIfNoSpecifiedTests=false -Dseed="
+                        "replay: mvn -Dquickly -pl :backup -am test -Dtest=BackupModelTest -Dsurefire.failIfNoSpecifiedTests=false -Dseed="
                                 + seed,
                         e);
             }

@@ -27,7 +27,7 @@ final class FenceModelTest {
                 }
             } catch (IOException | RuntimeException | AssertionError e) {
                 throw new AssertionError(
-                        fault + " at step " + step + "; replay: mvn -Dquickly -pl migration -am test"
+                        fault + " at step " + step + "; replay: mvn -Dquickly -pl :migration -am test"
                                 + " -Dtest=FenceModelTest -Dsurefire.failIfNoSpecifiedTests=false -Dseed=" + seed,
                         e);
             }

@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * of its own with what matters of the launcher's options, and prints a line of figures for each:
  *
  * <pre>{@code
- * mvn -Pconformance -Dquickly -pl conformance -am verify -Dtest=AttackTest -Dsurefire.failIfNoSpecifiedTests=false \
+ * mvn -Pconformance -Dquickly -pl :conformance -am verify -Dtest=AttackTest -Dsurefire.failIfNoSpecifiedTests=false \
  *     -Dattack.seconds=60 "-Dgarboard.jvm=-XX:+UseG1GC -Xms96m -XX:MaxNewSize=128m -XX:ParallelGCThreads=1"
  * }</pre>
  *

@@ -56,7 +56,7 @@ class ChaosTest {
         } catch (AssertionError e) {
             throw new AssertionError(
                     "plan " + plan
-                            + "; replay: mvn -Pconformance verify -pl conformance -am -Dtest=ChaosTest -Dmembers="
+                            + "; replay: mvn -Pconformance verify -pl :conformance -am -Dtest=ChaosTest -Dmembers="
                             + kinds.size() + " -Dseed=" + seed,
                     e);
         }

@@ -79,7 +79,7 @@ final class AuthRun implements AutoCloseable {
             } catch (AssertionError | RuntimeException e) {
                 throw new AssertionError(
                         "seed " + seed + " diverges at operation " + i
-                                + ". Replay: mvn -Pconformance -pl conformance -am verify"
+                                + ". Replay: mvn -Pconformance -pl :conformance -am verify"
                                 + " -Dtest=AuthDifferentialTest -Dsurefire.failIfNoSpecifiedTests=false -Dseed=" + seed
                                 + "\nThe last operations, oldest first:\n"
                                 + recent.stream().collect(Collectors.joining("\n")) + "\n" + e.getMessage(),

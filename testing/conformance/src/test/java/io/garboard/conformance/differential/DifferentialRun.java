@@ -110,7 +110,7 @@ final class DifferentialRun implements AutoCloseable {
 
     private String report(int operation, Throwable failure) {
         return "seed " + seed + " diverges at operation " + operation + " (revision " + world.revision()
-                + ", compacted at " + world.compactedRevision() + "). Replay: mvn -Pconformance -pl conformance -am"
+                + ", compacted at " + world.compactedRevision() + "). Replay: mvn -Pconformance -pl :conformance -am"
                 + " verify -Dtest=DifferentialTest -Dsurefire.failIfNoSpecifiedTests=false -Dsut="
                 + other.server().kind() + " -Dseed=" + seed + "\nThe last operations, oldest first:\n"
                 + recent.stream().map(Object::toString).collect(Collectors.joining("\n")) + "\n" + failure.getMessage()

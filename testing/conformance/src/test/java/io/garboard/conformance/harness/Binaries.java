@@ -41,7 +41,9 @@ public final class Binaries {
     /** Surefire runs in the module's directory; an IDE may run in the root. */
     public static Path repositoryRoot() {
         Path here = Path.of("").toAbsolutePath();
-        return here.getFileName().toString().equals("conformance") ? here.resolveSibling("") : here;
+        return here.getFileName().toString().equals("conformance")
+                ? here.resolve("../..").normalize()
+                : here;
     }
 
     /** Whether a program is on the PATH. */

@@ -38,8 +38,8 @@ final class ClassArchive {
         Path jar = Binaries.garboardJar();
         long build = Files.getLastModifiedTime(jar).toMillis() ^ Files.size(jar);
         return Binaries.repositoryRoot()
-                .resolve("conformance/target/classes-" + Runtime.version().feature() + "-" + Long.toHexString(build)
-                        + ".jsa");
+                .resolve("testing/conformance/target/classes-"
+                        + Runtime.version().feature() + "-" + Long.toHexString(build) + ".jsa");
     }
 
     private static void makeAlone(Path archive) throws IOException {

@@ -45,7 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("conformance")
 class AlertsTest {
 
-    private static final Path FILES = Binaries.repositoryRoot().resolve("monitoring");
+    private static final Path FILES = Binaries.repositoryRoot().resolve("deploy/monitoring");
     private static final Pattern ALERT = Pattern.compile("- alert: (\\w+)");
     private static final Pattern METRIC = Pattern.compile("\\b((?:garboard|etcd)_\\w+)");
     private static final Duration PATIENCE = Duration.ofMinutes(3);
@@ -60,7 +60,7 @@ class AlertsTest {
     @Test
     void everyAlertIsWaitedForInSomeTest() throws IOException {
         StringBuilder tests = new StringBuilder();
-        try (Stream<Path> files = Files.walk(FILES.resolveSibling("conformance/src/test/java"))) {
+        try (Stream<Path> files = Files.walk(Binaries.repositoryRoot().resolve("testing/conformance/src/test/java"))) {
             for (Path file : files.filter(Files::isRegularFile).toList()) {
                 tests.append(Files.readString(file));
             }

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("conformance")
 class MonitoringTest {
 
-    private static final Path FILES = Binaries.repositoryRoot().resolve("monitoring");
+    private static final Path FILES = Binaries.repositoryRoot().resolve("deploy/monitoring");
     private static final Pattern RUNBOOK = Pattern.compile("runbook: (\\S+)");
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)$");
 
@@ -102,7 +102,7 @@ class MonitoringTest {
         }
         for (String runbook : find(RUNBOOK, Files.readString(FILES.resolve("alerts.yaml")))) {
             String[] link = runbook.split("#", 2);
-            assertThat(find(HEADING, Files.readString(FILES.resolveSibling("docs/" + link[0]))))
+            assertThat(find(HEADING, Files.readString(Binaries.repositoryRoot().resolve("docs/" + link[0]))))
                     .map(heading -> heading.toLowerCase(Locale.ROOT)
                             .replaceAll("[^a-z0-9 -]", "")
                             .replace(' ', '-'))
