@@ -75,7 +75,7 @@ public sealed interface RestoreTarget {
             List<BackupFile> later =
                     history.only(file -> file.index() > end.index()).files();
             if (later.isEmpty()) {
-                return new Newest().plan(history);
+                return new Newest().plan(history.only(file -> file.compareTo(end) <= 0));
             }
             RestorePlan plan = upTo(this, history, end);
             if (end.time().equals(time)

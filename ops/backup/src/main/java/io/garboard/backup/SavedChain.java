@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /** What the store holds of the history being written, from its newest full backup on. The metrics' source. Any thread. */
 final class SavedChain {
@@ -13,8 +14,10 @@ final class SavedChain {
     private final Set<BackupFile> unreadable = new HashSet<>();
     private List<BackupFile> chain = List.of();
 
-    /** Of the latest full backup that was captured, uploaded or not. */
-    private long capturedFullIndex;
+    /** A full backup is due until the store has one of at least this index. */
+    private long requiredFullIndex;
+
+    private @Nullable BackupFile rejectedFull;
 
     /** Of the newest file that the store has ever had. */
     private long newestIndex;
@@ -34,7 +37,12 @@ final class SavedChain {
 
     /** Changes may follow this full backup from now on, so it is retried until one arrives. */
     synchronized void expect(BackupFile full) {
-        capturedFullIndex = full.index();
+        requiredFullIndex = full.index();
+    }
+
+    /** Has the chain's full backup replaced, however often the upload fails. */
+    synchronized void requireFull() {
+        rejectedFull = chain.isEmpty() ? null : chain.get(0);
     }
 
     synchronized List<BackupFile> files() {
@@ -90,7 +98,8 @@ final class SavedChain {
     /** Also after a re-encryption, so that the newest chain holds no cleartext and needs no old data key. */
     synchronized boolean needsFull() {
         return !isComplete()
-                || chain.get(0).index() < capturedFullIndex
+                || chain.get(0).equals(rejectedFull)
+                || chain.get(0).index() < requiredFullIndex
                 || BackupHistory.end(chain).keys().reencryptions()
                         > chain.get(0).keys().reencryptions();
     }

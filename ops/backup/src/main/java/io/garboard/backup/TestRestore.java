@@ -65,6 +65,7 @@ public final class TestRestore {
     private final InstantSource clock;
 
     private final Interval interval = new Interval();
+    private final Interval replacements = new Interval();
     /** Whether this member has tested anything since it saves: another one's test says nothing of its state. */
     private boolean hasTested;
 
@@ -107,7 +108,11 @@ public final class TestRestore {
         Instant now = clock.instant();
         Timeline timeline = spool.timeline();
         List<BackupFile> chain = timeline == null ? List.of() : timeline.saved().chain();
-        if (timeline == null || chain.isEmpty() || config.testEvery().isZero()) {
+        if (timeline == null
+                || chain.isEmpty()
+                || timeline.hasEnded()
+                || !member.service().isChosen(config.member())
+                || config.testEvery().isZero()) {
             provenTime = Instant.EPOCH;
             expected = null;
             hasTested = false;
@@ -137,7 +142,7 @@ public final class TestRestore {
         provenTime = history.newestProof().map(Proof::time).orElse(Instant.EPOCH);
         BackupFile full = history.lastFull(file -> true).orElse(null);
         if (full == null) {
-            fail("the store has lost everything that was saved");
+            fail(timeline, "the store has lost everything that was saved");
             return null;
         }
         boolean isProven = hasTested
@@ -150,13 +155,13 @@ public final class TestRestore {
     }
 
     @SuppressWarnings("NonAtomicVolatileUpdate") // one writer
-    private void fail(String reason) {
+    private void fail(Timeline timeline, String reason) {
         failures++;
         LOG.error("a test of the backups failed: {}", reason);
-        if (!differed) {
-            // Whatever is wrong with it, another one is made at once. If that does not help, it is when the next is
-            // due.
-            var unused = fulls.request();
+        // Not after every failure: a full backup is tested at once, and may not cure the cause.
+        if (!differed || replacements.isOver(config.testEvery(), clock.instant())) {
+            replacements.begin(clock.instant());
+            timeline.saved().requireFull();
         }
         differed = true;
     }
@@ -180,8 +185,10 @@ public final class TestRestore {
                 timeline.saved()
                         .distrust(
                                 e instanceof UnreadableBackupException unreadable ? unreadable.file() : wanted.full());
-                fail("revision " + revision + " cannot be restored from "
-                        + wanted.full().name() + ": " + e.getMessage());
+                fail(
+                        timeline,
+                        "revision " + revision + " cannot be restored from "
+                                + wanted.full().name() + ": " + e.getMessage());
             }
             return;
         }
@@ -190,8 +197,10 @@ public final class TestRestore {
             LOG.warn("backups are not tested: the disk of the data directory has no room to restore one");
         } else if (restored.hashKv() != wanted.hash().getHash()) {
             timeline.saved().distrust(wanted.full());
-            fail("what is restored from " + wanted.full().name()
-                    + " and what follows it is not what the member has: revision=" + revision);
+            fail(
+                    timeline,
+                    "what is restored from " + wanted.full().name()
+                            + " and what follows it is not what the member has: revision=" + revision);
         } else {
             differed = false;
             timeline.saved().trust(plan.chain());

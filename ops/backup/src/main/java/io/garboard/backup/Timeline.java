@@ -74,6 +74,14 @@ final class Timeline {
         return !ended;
     }
 
+    /** Without marks, only the store shows that another writer has taken over in between. */
+    void endIfSucceeded(Catalog catalog) {
+        if (id.startsWith(UNMARKED)
+                && catalog.links().stream().anyMatch(link -> link.parent().equals(id))) {
+            ended = true;
+        }
+    }
+
     /** Records a file in the replicated state, and returns whether it may be uploaded. */
     boolean mark(BackupFile file, ByteString sha256) throws IOException, InterruptedException {
         return id.startsWith(UNMARKED)

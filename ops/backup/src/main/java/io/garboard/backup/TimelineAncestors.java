@@ -62,6 +62,7 @@ final class TimelineAncestors {
         return catalog.of(member.clusterId()).heads().stream()
                 .map(BackupHistory::last)
                 .filter(last -> !last.timeline().equals(id) && last.time().isBefore(started.plus(HANDOVER)))
+                .filter(last -> !catalog.ancestry(last.timeline()).includes(id))
                 .filter(last -> !last.isMarked()
                         && last.revision() <= revision
                         && !last.time().isBefore(created))

@@ -67,13 +67,10 @@ final class TimelineKeeper {
     /** Returns the timeline to write, after starting or auditing it if that is due. */
     Timeline step() throws IOException, InterruptedException {
         Timeline timeline = spool.timeline();
-        if (timeline == null || timeline.hasEnded()) {
-            return start();
-        }
-        if (audits.isOver(auditEvery, clock.instant())) {
+        if (timeline != null && !timeline.hasEnded() && audits.isOver(auditEvery, clock.instant())) {
             audit(timeline);
         }
-        return timeline;
+        return timeline == null || timeline.hasEnded() ? start() : timeline;
     }
 
     private Timeline start() throws IOException, InterruptedException {
@@ -120,6 +117,7 @@ final class TimelineKeeper {
                     lost.size(),
                     lost.get(0).name());
         }
+        timeline.endIfSucceeded(catalog);
         noticeRivals(timeline, catalog);
         audits.begin(clock.instant());
         return catalog;

@@ -213,6 +213,20 @@ class BackupTaskTest {
     }
 
     @Test
+    void theFullBackupAfterAFailedSelfTestOutlastsAnOutage() throws Exception {
+        step(10);
+        member.lies = true;
+        task.tests.step();
+        task.tests.step();
+        store.down = true;
+        assertThatThrownBy(() -> step(10)).hasMessage("the store is down");
+        store.down = false;
+        step(10);
+        assertThat(saved()).containsExactly("0-10", "0-10");
+        assertThat(task.savedRevision()).isEqualTo(10);
+    }
+
+    @Test
     void aRequestFailsWhileTheStoreIsDown() {
         store.down = true;
         CompletableFuture<BackupFile> request = task.fulls.request();

@@ -294,8 +294,11 @@ final class ModelRun {
         Catalog catalog = Catalog.read(store);
         BackupHistory own = catalog.find(task.timeline().orElseThrow().id());
         assertSaved(site, own);
-        assertThat(task.savedRevision()).isEqualTo(site.state().revision);
-        assertThat(task.savedMillis()).isGreaterThan(now.minusSeconds(3).toEpochMilli());
+        // A second corrupt backup in a row is replaced only after the next self-test.
+        if (task.failedTests() < 2) {
+            assertThat(task.savedRevision()).isEqualTo(site.state().revision);
+            assertThat(task.savedMillis()).isGreaterThan(now.minusSeconds(3).toEpochMilli());
+        }
         assertThat(catalog.heads()).contains(own);
         if (!sharesStore
                 && !losesFiles
