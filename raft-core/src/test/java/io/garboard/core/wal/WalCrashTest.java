@@ -275,7 +275,7 @@ class WalCrashTest {
     /** What may not have reached the disk is written again at open, and the machine may stop in the middle of that. */
     @Test
     void aCrashAfterAForceThatFailedTakesNothingThatWasForcedBefore() throws IOException {
-        for (long seed = 1; seed <= 4 * SEEDS; seed++) {
+        for (long seed = 1; seed <= 4L * SEEDS; seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             WalFixture machine = new WalFixture();
             WriteAheadLog log = machine.create();

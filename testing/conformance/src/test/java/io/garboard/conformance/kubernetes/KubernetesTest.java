@@ -29,7 +29,7 @@ class KubernetesTest {
     private static final int DEFAULT_OBJECTS = 10_000;
 
     static Stream<ServerKind> kinds() {
-        return ServerKind.underTest();
+        return ServerKind.onEveryEngine();
     }
 
     @ParameterizedTest

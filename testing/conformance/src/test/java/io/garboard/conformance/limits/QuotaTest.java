@@ -39,7 +39,8 @@ class QuotaTest {
     private static final int MOST_PUTS = 60;
 
     static Stream<ServerKind> kinds() {
-        return Stream.concat(Stream.of(ServerKind.ETCD), ServerKind.underTest()).distinct();
+        return Stream.concat(Stream.of(ServerKind.ETCD), ServerKind.onEveryEngine())
+                .distinct();
     }
 
     @ParameterizedTest

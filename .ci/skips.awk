@@ -1,0 +1,9 @@
+# Prints CLASS#METHOD for each skipped test in Surefire's XML reports, and CLASS for a class that was skipped as a whole.
+function attribute(name) {
+  match($0, " " name "=\"[^\"]*")
+  return substr($0, RSTART + length(name) + 3, RLENGTH - length(name) - 3)
+}
+/<testsuite / { suite = attribute("name"); cases = 0 }
+/<testcase / { test = attribute("classname") "#" attribute("name"); cases++ }
+/<skipped/ { print test }
+/<\/testsuite>/ && cases == 0 { print suite }
