@@ -107,7 +107,7 @@ tests:
           - exp_labels: {severity: critical, instance: m1}
             exp_annotations:
               summary: 'm1 does not reach its key service: after a restart it could not read encrypted values.'
-              runbook: operations.md#when-something-is-wrong
+              runbook: encryption.md#troubleshooting
   - name: GarboardValuesUnreadable
     interval: 1m
     input_series:
@@ -120,7 +120,7 @@ tests:
           - exp_labels: {severity: critical, instance: m1}
             exp_annotations:
               summary: '1 encrypted values cannot be decrypted on m1.'
-              runbook: operations.md#when-something-is-wrong
+              runbook: encryption.md#troubleshooting
   - name: GarboardDataKeysPileUp
     interval: 1m
     input_series:
@@ -133,7 +133,7 @@ tests:
           - exp_labels: {severity: warning, instance: m1}
             exp_annotations:
               summary: '7 data keys are in use on m1: the re-encryption after a rotation does not come to an end.'
-              runbook: operations.md#looking-after-the-keyring
+              runbook: encryption.md#rotate-keys
   - name: GarboardBackupLate
     interval: 1m
     input_series:

@@ -58,20 +58,20 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.instance }} does not reach its key service: after a restart it could not read encrypted values.'
-          runbook: operations.md#when-something-is-wrong
+          runbook: encryption.md#troubleshooting
       - alert: GarboardValuesUnreadable
         expr: garboard_encryption_unreadable_rows > 0
         labels: {severity: critical}
         annotations:
           summary: '{{ $value }} encrypted values cannot be decrypted on {{ $labels.instance }}.'
-          runbook: operations.md#when-something-is-wrong
+          runbook: encryption.md#troubleshooting
       - alert: GarboardDataKeysPileUp
         expr: garboard_encryption_epochs_in_use > 5
         for: 1d
         labels: {severity: warning}
         annotations:
           summary: '{{ $value }} data keys are in use on {{ $labels.instance }}: the re-encryption after a rotation does not come to an end.'
-          runbook: operations.md#looking-after-the-keyring
+          runbook: encryption.md#rotate-keys
       - alert: GarboardBackupLate
         expr: time() - max by (job) (garboard_backup_saved_timestamp_seconds) > 900
         for: 5m

@@ -22,6 +22,6 @@ initial-cluster: default=http://127.0.0.1:2380
 # Health and metrics without TLS, for probes and for Prometheus.
 listen-metrics-urls: http://127.0.0.1:2381
 
-# Values to encrypt, and backups: see operations.md and backup-restore.md.
+# Values to encrypt, and backups: see encryption.md and backup-restore.md.
 #encryption-config: /etc/garboard/encryption.yaml
 #backup-config: /etc/garboard/backup.yaml

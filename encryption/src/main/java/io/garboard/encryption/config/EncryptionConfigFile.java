@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Reads an encryption configuration: YAML, whose keys are in docs/operations.md and in examples/encryption. A key that
+ * Reads an encryption configuration: YAML, whose keys are in docs/encryption.md and in examples/encryption. A key that
  * it does not know is an error that names the known ones and the line: a misspelt key must not leave Secrets in clear.
  */
 public final class EncryptionConfigFile {
