@@ -137,7 +137,7 @@ class CatchUpTest {
         try (EtcdClient client = member.connect()) {
             Await.until(TIMEOUT, member::logTail, () -> {
                 StatusResponse status = client.maintenance().status(StatusRequest.getDefaultInstance());
-                return status.getHeader().getRevision() >= revision;
+                return status.getHeader().getRevision() >= revision && !status.getIsLearner();
             });
             return client.maintenance()
                     .hashKV(HashKVRequest.newBuilder().setRevision(revision).build())
