@@ -93,6 +93,8 @@ class BackupTest {
         long beforeMiddle = 0;
         try (ServerProcess server = ServerProcess.launch(KIND, flag());
                 EtcdClient client = server.connect()) {
+            // Revisions before the first full backup cannot be restored.
+            awaitSaved(1);
             for (int round = 0; round < 5; round++) {
                 long revision = change(client, 150);
                 awaitSaved(revision);
@@ -332,6 +334,8 @@ class BackupTest {
             put(client, "secrets/a", 0);
             ServerMetrics metrics = new ServerMetrics(server);
             awaitMetric(metrics, "garboard_backup_proven_timestamp_seconds", time -> time > 0);
+            // An earlier self-test may be from before the keyring.
+            Await.until(PATIENCE, server::logTail, () -> backup("list").contains(", tested up to 2 "));
             assertThat(metrics.value("garboard_backup_unreadable_files")).isZero();
             Files.copy(encryption.keyFile(), kept, StandardCopyOption.COPY_ATTRIBUTES);
             encryption.keyring("add-local-version", "--file", keyFile);

@@ -28,7 +28,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -146,6 +146,16 @@ class UpgradeTest {
         return all;
     }
 
+    private static String currentTimelines(String backups) throws Exception {
+        return Tool.GARBOARD
+                .output("backup", "list", backups)
+                .lines()
+                .filter(line -> !line.endsWith("(replaced)"))
+                .map(line -> line.substring(line.lastIndexOf(' ') + 1))
+                .distinct()
+                .collect(Collectors.joining(" "));
+    }
+
     @Test
     void aRollingUpgradeLosesNoWriteAndLeavesOneBackupHistory() throws Exception {
         Path jar = Release.latest().serverJar();
@@ -174,9 +184,9 @@ class UpgradeTest {
                 load.finish();
             }
             cluster.etcdctl().insist("put", "secrets/last", Secrets.NEEDLE);
-            Await.until(PATIENCE, cluster::logTails, () -> Pattern.compile("timeline [0-9a-f]{16}\n")
-                    .matcher(Tool.GARBOARD.output("backup", "list", backups))
-                    .find());
+            // A deposed leader's last upload can look like a second history until the next audit.
+            Await.until(
+                    PATIENCE, cluster::logTails, () -> currentTimelines(backups).matches("[0-9a-f]{16}"));
             cluster.awaitBackup();
         }
         try (ServerProcess restored = ServerProcess.prepare(ServerKind.GARBOARD_LMDB, keys.flag())) {
