@@ -155,8 +155,12 @@ final class SegmentChain implements Closeable {
         }
     }
 
-    /** Deletes the segments before the one with this sequence number. */
+    /** Deletes the segments before the one with this sequence number, as far as a crash cannot need them. */
     void dropBefore(long sequence) throws IOException {
+        // Until the last segment has an fsynced frame, only earlier ones hold a durable term and vote.
+        if (options.force() && sequence == last().sequence() && last().durable() == Segment.Header.BYTES) {
+            return;
+        }
         while (segments.getFirst().sequence() < sequence) {
             removeFirst();
         }

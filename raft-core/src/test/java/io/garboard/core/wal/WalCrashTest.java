@@ -421,6 +421,23 @@ class WalCrashTest {
         }
     }
 
+    @Test
+    void truncationKeepsTheHardStateUntilANewSegmentIsFsynced() throws IOException {
+        WalFixture machine = new WalFixture();
+        WriteAheadLog log = machine.create();
+        HardState voted = new HardState(3, 2, 1);
+        log.append(List.of(entry(1, 3, 9000)), voted, true);
+        log.append(List.of(entry(2, 3, 9000)), null, false);
+        log.dropBelow(2);
+        assertThat(log.firstIndex()).isEqualTo(1);
+
+        log.append(List.of(), voted, true);
+        log.dropBelow(2);
+        assertThat(log.firstIndex()).isEqualTo(2);
+        machine.disk.crash(new SplittableRandom(1));
+        assertThat(machine.open().hardState()).isEqualTo(voted);
+    }
+
     /** Before it returns either log may be there, afterwards only the new one; never anything else. */
     @Test
     void aCrashWhileTheLogBeginsAnewLeavesOneOrTheOther() throws IOException {
