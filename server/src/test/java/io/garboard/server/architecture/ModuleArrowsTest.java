@@ -34,6 +34,7 @@ class ModuleArrowsTest {
     private static final String BACKENDS = "io.garboard.backend..";
     private static final String ENCRYPTION = "io.garboard.encryption..";
     private static final String ENCRYPTED_MEMBER = "io.garboard.encryption.member..";
+    private static final String SHARED_ENCRYPTION = "io.garboard.encryption.shared..";
     private static final String KMS_PLUGIN_CLIENT = "io.garboard.encryption.kmsv2..";
     private static final String BOLT = "io.garboard.bolt..";
     private static final String BACKUP = "io.garboard.backup..";
@@ -124,7 +125,7 @@ class ModuleArrowsTest {
             .that()
             .resideInAPackage(ENCRYPTION)
             .and()
-            .resideOutsideOfPackage(ENCRYPTED_MEMBER)
+            .resideOutsideOfPackages(ENCRYPTED_MEMBER, SHARED_ENCRYPTION)
             .should()
             .dependOnClassesThat()
             .resideInAnyPackage(STORAGE_SPI, CORE, API, BACKENDS, PROXY, SERVER, ENCRYPTED_MEMBER, "io.garboard.tck..");

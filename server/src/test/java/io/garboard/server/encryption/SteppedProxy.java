@@ -7,7 +7,7 @@ import io.garboard.encryption.keyring.KeyringEditor;
 import io.garboard.encryption.keyring.KeyringUnwrapper;
 import io.garboard.encryption.member.KeyringAdminService;
 import io.garboard.encryption.member.MemberEncryption;
-import io.garboard.proxy.upstream.shared.SharedEncryption;
+import io.garboard.encryption.shared.SharedEncryption;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;

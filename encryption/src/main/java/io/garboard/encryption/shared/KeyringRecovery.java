@@ -1,16 +1,16 @@
-package io.garboard.proxy.upstream.shared;
+package io.garboard.encryption.shared;
 
 import com.google.protobuf.ByteString;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.service.Answers;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.RequestContext;
+import io.garboard.encryption.shared.ProxyRegister.Register;
 import io.garboard.etcd.rpc.Compare;
 import io.garboard.etcd.rpc.Compare.CompareResult;
 import io.garboard.etcd.rpc.Compare.CompareTarget;
 import io.garboard.etcd.rpc.TxnRequest;
 import io.garboard.etcd.wire.TxnResponse;
-import io.garboard.proxy.upstream.shared.ProxyRegister.Register;
 import java.io.IOException;
 import java.util.LinkedHashSet;
 import java.util.List;

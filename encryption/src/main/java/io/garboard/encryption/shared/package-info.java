@@ -3,6 +3,6 @@
  * and reached by the member's ports as any client would.
  */
 @NullMarked
-package io.garboard.proxy.upstream.shared;
+package io.garboard.encryption.shared;
 
 import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,4 @@
-package io.garboard.proxy.upstream.shared;
+package io.garboard.encryption.shared;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;

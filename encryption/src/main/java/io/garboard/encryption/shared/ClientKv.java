@@ -1,4 +1,4 @@
-package io.garboard.proxy.upstream.shared;
+package io.garboard.encryption.shared;
 
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.service.KvService;

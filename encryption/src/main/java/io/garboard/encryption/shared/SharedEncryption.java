@@ -1,4 +1,4 @@
-package io.garboard.proxy.upstream.shared;
+package io.garboard.encryption.shared;
 
 import com.google.protobuf.ByteString;
 import io.garboard.core.command.EncryptionChange;
@@ -17,6 +17,8 @@ import io.garboard.core.service.EncryptionService;
 import io.garboard.core.service.Member;
 import io.garboard.core.service.MemberView;
 import io.garboard.core.service.ResponseCallback;
+import io.garboard.encryption.shared.ProxyRegister.Register;
+import io.garboard.encryption.shared.ProxyRegister.Registered;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.Compare;
 import io.garboard.etcd.rpc.Compare.CompareResult;
@@ -24,8 +26,6 @@ import io.garboard.etcd.rpc.Compare.CompareTarget;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.RequestOp;
 import io.garboard.etcd.rpc.TxnRequest;
-import io.garboard.proxy.upstream.shared.ProxyRegister.Register;
-import io.garboard.proxy.upstream.shared.ProxyRegister.Registered;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
