@@ -63,6 +63,22 @@ public record ListenUrl(Scheme scheme, String host, int port, String path) {
         return new ListenUrl(scheme, "", 0, rest);
     }
 
+    /**
+     * Reads a client's endpoint: scheme and port are optional, and a path is ignored.
+     *
+     * @param tls whether an endpoint without a scheme is https
+     */
+    public static ListenUrl parseEndpoint(String given, boolean tls) {
+        String text = given.strip();
+        if (text.startsWith("unix:") || text.startsWith("unixs:")) {
+            return parse(text);
+        }
+        String url = (text.contains("://") ? text : (tls ? "https://" : "http://") + text)
+                .replaceFirst("(://[^/]*)/.*", "$1");
+        boolean hasPort = url.lastIndexOf(':') > Math.max(url.indexOf(':'), url.lastIndexOf(']'));
+        return parse(hasPort ? url : url + (url.startsWith("https:") ? ":443" : ":80"));
+    }
+
     private static Scheme schemeOf(String name, String text) {
         return switch (name.toLowerCase(Locale.ROOT)) {
             case "http" -> Scheme.HTTP;
@@ -96,6 +112,11 @@ public record ListenUrl(Scheme scheme, String host, int port, String path) {
     /** The same place with another port, e.g. the one the system chose. */
     public ListenUrl withPort(int actualPort) {
         return new ListenUrl(scheme, host, actualPort, path);
+    }
+
+    /** What a server's certificate must be valid for. For a unix socket that is its file name up to a colon, as in etcd. */
+    public String serverName() {
+        return scheme.isUnix() ? path.substring(path.lastIndexOf('/') + 1).replaceFirst(":.*", "") : host;
     }
 
     /** Whether it means all addresses, which a listener may and an advertised URL must not. */

@@ -3,6 +3,7 @@ package io.garboard.proxy;
 import com.linecorp.armeria.client.ClientFactory;
 import com.linecorp.armeria.client.grpc.GrpcClients;
 import io.garboard.proxy.metrics.MetricsRegistry;
+import io.garboard.proxy.tls.ClientTlsFiles;
 import io.garboard.proxy.tls.TlsConfig;
 import io.garboard.proxy.transport.EventLoops;
 import io.garboard.proxy.upstream.UpstreamConfig;
@@ -28,7 +29,7 @@ final class UpstreamChain implements AutoCloseable {
 
     private UpstreamChain(@Nullable UpstreamConfig successor, RunningProxy... members) throws Exception {
         EventLoops loops = new EventLoops(1, "chain");
-        upstream = new UpstreamMember(cluster(members), successor, loops);
+        upstream = new UpstreamMember(cluster(members), successor, loops.group());
         upstream.awaitAnswer(60_000);
         ProxyConfig config = ProxyConfig.builder(RunningProxy.VERSIONS)
                 .clientUrls(List.of(ListenUrl.parse("http://127.0.0.1:0")))
@@ -44,7 +45,7 @@ final class UpstreamChain implements AutoCloseable {
     private static UpstreamConfig cluster(RunningProxy... members) {
         return new UpstreamConfig(
                 Stream.of(members).map(RunningProxy::url).toList(),
-                TlsConfig.of(TlsConfig.NO_FILE, TlsConfig.NO_FILE),
+                new ClientTlsFiles(TlsConfig.of(TlsConfig.NO_FILE, TlsConfig.NO_FILE)),
                 null);
     }
 

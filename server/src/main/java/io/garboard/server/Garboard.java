@@ -1,5 +1,14 @@
 package io.garboard.server;
 
+import com.google.protobuf.ByteString;
+import io.garboard.etcd.rpc.KVGrpc;
+import io.garboard.etcd.rpc.RangeRequest;
+import io.garboard.proxy.ListenUrl;
+import io.garboard.proxy.tls.ClientTlsFiles;
+import io.garboard.proxy.tls.TlsConfig;
+import io.garboard.proxy.upstream.ClientTls;
+import io.garboard.proxy.upstream.MemberClient;
+import io.garboard.proxy.upstream.UpstreamConfig;
 import io.garboard.server.command.Commands;
 import io.garboard.server.command.ServerHelp;
 import io.garboard.server.config.ConfigException;
@@ -7,7 +16,6 @@ import io.garboard.server.config.ConfigLoader;
 import io.garboard.server.config.ServerConfig;
 import io.garboard.server.flags.FlagException;
 import io.garboard.server.launch.ExitCode;
-import io.garboard.server.launch.FirstRequest;
 import io.garboard.server.launch.HaltingFaultHandler;
 import io.garboard.server.launch.ProxyProcess;
 import io.garboard.server.launch.ServerProcess;
@@ -20,6 +28,7 @@ import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
@@ -146,13 +155,24 @@ public final class Garboard {
             // With TLS, so that its classes are in the archive too.
             MemberAssembly assembly = MemberAssembly.warmingUp(true);
             return new ServerProcess(config, assembly, new HaltingFaultHandler(), out, startNanos).rehearse(server -> {
-                FirstRequest.send(server.clientUrls().get(0));
+                rehearseRequest(server.clientUrls().get(0));
                 MemberAssembly.ask(peerUrl);
             });
         } catch (FlagException e) {
             return usageError(e.getMessage(), "");
         } catch (ConfigException e) {
             return configError(e);
+        }
+    }
+
+    private static void rehearseRequest(String url) throws IOException {
+        ClientTls tls = new ClientTlsFiles(TlsConfig.of(TlsConfig.NO_FILE, TlsConfig.NO_FILE));
+        UpstreamConfig config = new UpstreamConfig(List.of(ListenUrl.parse(url)), tls, null);
+        try (MemberClient client = new MemberClient(config, Duration.ofMinutes(1))) {
+            RangeRequest request = RangeRequest.newBuilder()
+                    .setKey(ByteString.copyFromUtf8("a"))
+                    .build();
+            client.call(KVGrpc.getRangeMethod().getFullMethodName(), request, response -> {});
         }
     }
 

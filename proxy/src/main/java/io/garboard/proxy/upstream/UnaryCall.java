@@ -28,7 +28,7 @@ final class UnaryCall<O extends MessageLite> implements UpstreamCall.Listener {
     /** How a call begins that is made in somebody's name. */
     static Opening opening(EtcdMethod<?, ?> method, RequestContext context, MessageLite request, boolean last) {
         return new Opening(
-                method.path(),
+                method.descriptor(),
                 context.credentials().token(),
                 context.isInternal(),
                 context.timeoutNanos(),
@@ -39,8 +39,8 @@ final class UnaryCall<O extends MessageLite> implements UpstreamCall.Listener {
     /** Makes a call on the proxy's own behalf. */
     static <I extends MessageLite, O extends MessageLite> CompletableFuture<O> ask(
             BiConsumer<Opening, UpstreamCall.Listener> target, EtcdMethod<I, O> method, I request, long timeoutMillis) {
-        Opening opening =
-                new Opening(method.path(), null, true, TimeUnit.MILLISECONDS.toNanos(timeoutMillis), request, true);
+        Opening opening = new Opening(
+                method.descriptor(), null, true, TimeUnit.MILLISECONDS.toNanos(timeoutMillis), request, true);
         return Answers.ask(callback -> target.accept(opening, new UnaryCall<>(method, callback)));
     }
 

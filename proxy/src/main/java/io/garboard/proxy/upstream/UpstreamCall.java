@@ -1,30 +1,25 @@
 package io.garboard.proxy.upstream;
 
-import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.MessageLite;
+import io.garboard.proxy.upstream.UpstreamConnection.Opening;
+import io.grpc.Attributes;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientStreamTracer;
+import io.grpc.Metadata;
 import io.grpc.Status;
-import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufAllocator;
-import io.netty.handler.codec.http2.Http2Headers;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One gRPC call to the upstream. Confined to its connection's event loop, but for {@link #execute}.
- *
- * <p>Source: gRPC over HTTP/2, "Responses".
- */
-final class UpstreamCall {
-
+/** One gRPC call. Confined to its connection's event loop, but for {@link #execute}. */
+final class UpstreamCall extends ClientCall.Listener<byte[]> {
     /** Takes what comes of a call: on the event loop, and nothing after {@link #ended}. */
     interface Listener {
-
         /** A message, whose bytes are the listener's own from now on. */
         void message(byte[] message);
 
-        /** Whether more may come than the piece of a message that is under way. Asked after each piece. */
+        /** Whether another message may come. Asked after each. */
         default boolean hasRoom() {
             return true;
         }
@@ -37,44 +32,49 @@ final class UpstreamCall {
         void ended(Status status, boolean unseen);
     }
 
-    private static final int FRAME_HEADER_BYTES = 5;
-    private static final String STATUS = "grpc-status";
-    private static final String MESSAGE = "grpc-message";
+    private static final Metadata.Key<String> TOKEN = Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
+    private static final Metadata.Key<String> TIMEOUT =
+            Metadata.Key.of("grpc-timeout", Metadata.ASCII_STRING_MARSHALLER);
+    private static final long TIMEOUT_MILLIS_MAX = 99_999_999;
 
     private final UpstreamConnection connection;
-    private final int stream;
-    private final boolean hasOneRequest;
-    private final Listener listener;
-    private final byte[] frameHeader = new byte[FRAME_HEADER_BYTES];
-    private int frameHeaderBytes;
-    private byte @Nullable [] message;
-    private int messageBytes;
-    /** Arrived, and not yet given back to the sender's window. */
-    private int owedBytes;
-
+    private final Opening opening;
+    private final UpstreamCall.Listener listener;
+    private final ClientCall<MessageLite, byte[]> call;
+    private @Nullable Consumer<UpstreamCall> opened;
+    private volatile boolean sent;
+    private volatile boolean answered;
+    private boolean paused;
     private boolean ended;
 
-    /** @param hasOneRequest whether no further one may follow */
-    UpstreamCall(UpstreamConnection connection, int stream, boolean hasOneRequest, Listener listener) {
+    UpstreamCall(
+            UpstreamConnection connection,
+            Channel channel,
+            Opening opening,
+            UpstreamCall.Listener listener,
+            Consumer<UpstreamCall> opened) {
         this.connection = connection;
-        this.stream = stream;
-        this.hasOneRequest = hasOneRequest;
+        this.opening = opening;
         this.listener = listener;
+        this.opened = opened;
+        this.call = channel.newCall(opening.method(), CallOptions.DEFAULT.withStreamTracerFactory(new Attempts()));
     }
 
-    /** In its frame: 1 byte that says that it is not compressed, 4 bytes of length (big endian), the message. */
-    static ByteBuf frame(MessageLite message, ByteBufAllocator allocator) {
-        int size = message.getSerializedSize();
-        ByteBuf frame = allocator.buffer(FRAME_HEADER_BYTES + size);
-        frame.writeByte(0).writeInt(size);
-        try {
-            CodedOutputStream out = CodedOutputStream.newInstance(frame.nioBuffer(FRAME_HEADER_BYTES, size));
-            message.writeTo(out);
-            out.flush();
-        } catch (IOException e) {
-            throw new UncheckedIOException("writing to memory cannot fail", e);
+    void start() {
+        Metadata headers = new Metadata();
+        if (opening.token() != null) {
+            headers.put(TOKEN, opening.token());
         }
-        return frame.writerIndex(FRAME_HEADER_BYTES + size);
+        if (opening.timeoutNanos() < Long.MAX_VALUE) {
+            // Only tells the server. Callers have timers of their own, which end a call with etcd's error.
+            headers.put(TIMEOUT, Math.min(TIMEOUT_MILLIS_MAX, opening.timeoutNanos() / 1_000_000 + 1) + "m");
+        }
+        call.start(this, headers);
+        call.request(1);
+        send(opening.request());
+        if (opening.last() && !ended) {
+            call.halfClose();
+        }
     }
 
     /** On the event loop, at once if this is it. Any thread. */
@@ -84,14 +84,7 @@ final class UpstreamCall {
 
     void send(MessageLite request) {
         if (!ended) {
-            connection.send(stream, frame(request, connection.allocator()), false);
-        }
-    }
-
-    /** There will be no more requests. */
-    void halfClose() {
-        if (!ended) {
-            connection.send(stream, connection.allocator().buffer(0), true);
+            call.sendMessage(request);
         }
     }
 
@@ -99,130 +92,75 @@ final class UpstreamCall {
     void cancel() {
         if (!ended) {
             ended = true;
-            connection.cancel(stream);
+            call.cancel("canceled by the caller", null);
+        }
+    }
+
+    /** Gives it up, and has the listener hear why. */
+    void fail(Status status) {
+        if (!ended) {
+            cancel();
+            listener.ended(status, false);
         }
     }
 
     /** The listener has room again. */
     void roomAgain() {
-        if (!ended && owedBytes > 0 && listener.hasRoom()) {
-            int bytes = owedBytes;
-            owedBytes = 0;
-            connection.giveBack(stream, bytes);
+        if (!ended && paused && listener.hasRoom()) {
+            paused = false;
+            call.request(1);
         }
-    }
-
-    // ---- what the connection tells ----
-
-    /** Returns how many bytes the sender may send in place of what has come so far. */
-    int data(ByteBuf data) {
-        int bytes = data.readableBytes();
-        while (data.isReadable() && !ended) {
-            read(data);
-        }
-        owedBytes += bytes;
-        if (!ended && !listener.hasRoom()) {
-            return 0;
-        }
-        // All that is owed, and not this piece alone: the listener does not speak up again for what it had no room for.
-        int given = owedBytes;
-        owedBytes = 0;
-        return given;
-    }
-
-    private void read(ByteBuf data) {
-        byte[] current = message;
-        if (current == null) {
-            int taken = Math.min(data.readableBytes(), FRAME_HEADER_BYTES - frameHeaderBytes);
-            data.readBytes(frameHeader, frameHeaderBytes, taken);
-            frameHeaderBytes += taken;
-            if (frameHeaderBytes < FRAME_HEADER_BYTES) {
-                return;
-            }
-            int length = lengthOfMessage();
-            if (frameHeader[0] != 0 || length < 0) {
-                fail(Status.INTERNAL.withDescription("the upstream sent a message that is compressed or too long"));
-                return;
-            }
-            current = new byte[length];
-            message = current;
-            messageBytes = 0;
-        }
-        int taken = Math.min(data.readableBytes(), current.length - messageBytes);
-        data.readBytes(current, messageBytes, taken);
-        messageBytes += taken;
-        if (messageBytes == current.length) {
-            message = null;
-            frameHeaderBytes = 0;
-            listener.message(current);
-        }
-    }
-
-    private int lengthOfMessage() {
-        return (frameHeader[1] & 0xff) << 24
-                | (frameHeader[2] & 0xff) << 16
-                | (frameHeader[3] & 0xff) << 8
-                | (frameHeader[4] & 0xff);
     }
 
     boolean hasOneRequest() {
-        return hasOneRequest;
+        return opening.last();
     }
 
-    /** Gives it up, and has the listener hear why. */
-    void fail(Status status) {
-        connection.cancel(stream);
-        end(status, false);
-    }
-
-    /** Headers, of which those that end the stream say how the call has ended. */
-    void headers(Http2Headers headers, boolean end) {
-        CharSequence status = headers.get(STATUS);
-        if (status != null) {
-            connection.forget(stream);
-            end(statusOf(status, headers.get(MESSAGE)), false);
-        } else if (end || !"200".contentEquals(String.valueOf(headers.status()))) {
-            connection.forget(stream);
-            end(
-                    Status.UNAVAILABLE.withDescription(
-                            "the upstream answered with HTTP status " + headers.status() + ", as no etcd does"),
-                    false);
+    @Override
+    public void onReady() {
+        Consumer<UpstreamCall> first = opened;
+        opened = null;
+        if (first != null && !ended) {
+            first.accept(this);
         }
     }
 
-    private static Status statusOf(CharSequence code, @Nullable CharSequence text) {
-        try {
-            Status status = Status.fromCodeValue(Integer.parseInt(code.toString()));
-            return text == null ? status : status.withDescription(percentDecode(text.toString()));
-        } catch (NumberFormatException e) {
-            return Status.UNKNOWN.withDescription("the upstream answered with gRPC status \"" + code + "\"");
+    @Override
+    public void onMessage(byte[] message) {
+        // grpc-java does not signal readiness for calls with one request.
+        onReady();
+        if (!ended) {
+            listener.message(message);
+            paused = !opening.method().getType().serverSendsOneMessage();
+            roomAgain();
         }
     }
 
-    /** gRPC's rule: whatever is no proper escape stays as it is. */
-    private static String percentDecode(String text) {
-        if (text.indexOf('%') < 0) {
-            return text;
-        }
-        byte[] bytes = text.getBytes(StandardCharsets.ISO_8859_1);
-        int length = 0;
-        for (int i = 0; i < bytes.length; i++) {
-            int high = i + 2 < bytes.length ? Character.digit(bytes[i + 1], 16) : -1;
-            int low = i + 2 < bytes.length ? Character.digit(bytes[i + 2], 16) : -1;
-            if (bytes[i] == '%' && high >= 0 && low >= 0) {
-                bytes[length++] = (byte) (high << 4 | low);
-                i += 2;
-            } else {
-                bytes[length++] = bytes[i];
-            }
-        }
-        return new String(bytes, 0, length, StandardCharsets.UTF_8);
-    }
-
-    void end(Status status, boolean unseen) {
+    @Override
+    public void onClose(Status status, Metadata trailers) {
+        connection.forget(this);
         if (!ended) {
             ended = true;
-            listener.ended(status, unseen);
+            listener.ended(answered ? status : connection.lost(status), !sent);
+        }
+    }
+
+    /** grpc-java makes a further attempt only if the server has not processed the previous one. */
+    private final class Attempts extends ClientStreamTracer.Factory {
+        @Override
+        public ClientStreamTracer newClientStreamTracer(ClientStreamTracer.StreamInfo info, Metadata headers) {
+            sent = false;
+            return new ClientStreamTracer() {
+                @Override
+                public void streamCreated(Attributes transport, Metadata sentHeaders) {
+                    sent = true;
+                }
+
+                @Override
+                public void inboundTrailers(Metadata trailers) {
+                    answered = true;
+                }
+            };
         }
     }
 }

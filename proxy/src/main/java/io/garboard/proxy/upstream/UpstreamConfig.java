@@ -1,19 +1,25 @@
 package io.garboard.proxy.upstream;
 
 import io.garboard.proxy.ListenUrl;
-import io.garboard.proxy.tls.TlsConfig;
+import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Where the upstream is, and how it is spoken to.
  *
- * @param endpoints client URLs of its members, {@code http} or {@code https}; the first that works is asked
+ * @param endpoints client URLs of its members; the first that works is asked
  * @param tls what is shown to it, and who may sign its certificates; those of the system if nobody is named
  * @param user in whose name it is asked what no client asks for, where authentication is on; null for nobody
+ * @param dialTimeout for name resolution, connecting and the handshakes at one endpoint
  */
 public record UpstreamConfig(
-        List<ListenUrl> endpoints, TlsConfig tls, @Nullable User user) {
+        List<ListenUrl> endpoints, ClientTls tls, @Nullable User user, Duration dialTimeout) {
+    public static final Duration DEFAULT_DIAL_TIMEOUT = Duration.ofSeconds(10);
+
+    public UpstreamConfig(List<ListenUrl> endpoints, ClientTls tls, @Nullable User user) {
+        this(endpoints, tls, user, DEFAULT_DIAL_TIMEOUT);
+    }
 
     /** A user with the password. */
     public record User(String name, String password) {
@@ -39,9 +45,9 @@ public record UpstreamConfig(
             throw new IllegalArgumentException("no endpoint (expected: one or more)");
         }
         for (ListenUrl endpoint : endpoints) {
-            if (endpoint.scheme().isUnix() || endpoint.isHostMissing()) {
+            if (endpoint.isHostMissing()) {
                 throw new IllegalArgumentException(
-                        "\"" + endpoint + "\" (expected: http://HOST:PORT or https://HOST:PORT)");
+                        "\"" + endpoint + "\" (expected: http://HOST:PORT, https://HOST:PORT or unix://PATH)");
             }
         }
     }

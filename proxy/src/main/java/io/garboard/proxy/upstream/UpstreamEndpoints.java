@@ -1,26 +1,21 @@
 package io.garboard.proxy.upstream;
 
-import com.linecorp.armeria.common.util.TransportType;
 import io.garboard.proxy.ListenUrl;
-import io.garboard.proxy.tls.ReloadingTls;
 import io.garboard.proxy.upstream.UpstreamConfig.User;
 import io.garboard.proxy.upstream.UpstreamConnection.Opening;
-import io.garboard.proxy.upstream.UpstreamConnection.Target;
 import io.grpc.Status;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
-import io.netty.handler.ssl.SslContext;
-import io.netty.resolver.dns.DnsAddressResolverGroup;
-import io.netty.resolver.dns.DnsNameResolverBuilder;
-import io.netty.util.AsciiString;
 import io.netty.util.concurrent.EventExecutor;
-import java.net.InetSocketAddress;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
-import javax.net.ssl.SSLException;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,9 +29,9 @@ final class UpstreamEndpoints {
     private static final Logger LOG = LoggerFactory.getLogger(UpstreamEndpoints.class);
 
     private final List<ListenUrl> urls;
-    private final @Nullable ReloadingTls tls;
+    private final UpstreamConfig config;
     private final List<Lane> lanes = new ArrayList<>();
-    private final DnsAddressResolverGroup names;
+    private final Map<ListenUrl, String> failures = new ConcurrentHashMap<>();
     private final AtomicInteger nextLane = new AtomicInteger();
     private final AtomicInteger current = new AtomicInteger();
     /** For what the proxy itself asks; null if that is in nobody's name. */
@@ -46,8 +41,11 @@ final class UpstreamEndpoints {
     /** Why no stream may begin; null if one may. */
     private volatile @Nullable String streamsEnd;
 
-    /** @param tls null if no endpoint needs it */
-    UpstreamEndpoints(UpstreamConfig config, @Nullable ReloadingTls tls, EventLoopGroup loops) {
+    /** @throws IOException if a TLS file cannot be used */
+    UpstreamEndpoints(UpstreamConfig config, EventLoopGroup loops) throws IOException {
+        if (config.endpoints().stream().anyMatch(url -> url.scheme().isTls())) {
+            var unused = config.tls().newContext("");
+        }
         this.urls = config.endpoints();
         User user = config.user();
         this.login = user == null ? null : new UpstreamLogin(user, this::begin);
@@ -56,9 +54,7 @@ final class UpstreamEndpoints {
             logins.add(new UpstreamLogin(
                     user, (opening, listener, opened) -> beginAt(endpoint, opening, listener, opened)));
         }
-        this.tls = tls;
-        this.names = new DnsAddressResolverGroup(
-                new DnsNameResolverBuilder().datagramChannelType(TransportType.datagramChannelType(loops)));
+        this.config = config;
         for (EventExecutor loop : loops) {
             lanes.add(new Lane((EventLoop) loop));
         }
@@ -70,6 +66,13 @@ final class UpstreamEndpoints {
 
     ListenUrl url(int endpoint) {
         return urls.get(endpoint);
+    }
+
+    /** The endpoints, each with its last connection error. */
+    String describeFailures() {
+        return urls.stream()
+                .map(url -> url + ": " + failures.getOrDefault(url, "no response"))
+                .collect(Collectors.joining("; "));
     }
 
     /** The one that is asked. */
@@ -162,7 +165,6 @@ final class UpstreamEndpoints {
 
     void close() {
         abandonAll("the proxy stops");
-        names.close();
     }
 
     /** The connections of one event loop, and confined to it. */
@@ -194,7 +196,7 @@ final class UpstreamEndpoints {
             UpstreamConnection connection;
             try {
                 connection = connection(attempt.endpoint);
-            } catch (SSLException e) {
+            } catch (IOException e) {
                 attempt.ended(Status.UNAVAILABLE.withDescription("TLS: " + e.getMessage()), true);
                 return;
             }
@@ -202,7 +204,7 @@ final class UpstreamEndpoints {
         }
 
         /** One that takes a further call: some etcds allow few on a connection, and each watch is one for long. */
-        private UpstreamConnection connection(int endpoint) throws SSLException {
+        private UpstreamConnection connection(int endpoint) throws IOException {
             List<UpstreamConnection> all = connections.get(endpoint);
             all.removeIf(one -> !one.isUsable());
             for (UpstreamConnection one : all) {
@@ -210,20 +212,9 @@ final class UpstreamEndpoints {
                     return one;
                 }
             }
-            UpstreamConnection made = new UpstreamConnection(loop, target(urls.get(endpoint)), names);
+            UpstreamConnection made = new UpstreamConnection(loop, urls.get(endpoint), config);
             all.add(made);
             return made;
-        }
-
-        private Target target(ListenUrl url) throws SSLException {
-            AsciiString authority =
-                    AsciiString.of((url.host().contains(":") ? "[" + url.host() + "]" : url.host()) + ":" + url.port());
-            InetSocketAddress address = InetSocketAddress.createUnresolved(url.host(), url.port());
-            if (!url.scheme().isTls() || tls == null) {
-                return new Target(address, authority, null);
-            }
-            SslContext context = tls.clientContext();
-            return new Target(address, authority, allocator -> context.newHandler(allocator, url.host(), url.port()));
         }
 
         void endStreams(String why) {
@@ -283,6 +274,9 @@ final class UpstreamEndpoints {
 
         @Override
         public void ended(Status status, boolean unseen) {
+            if (unseen) {
+                failures.put(urls.get(endpoint), String.valueOf(status.getDescription()));
+            }
             if (!unseen || othersLeft == 0 || !mayBeRepeated()) {
                 listener.ended(status, unseen);
                 return;

@@ -28,7 +28,7 @@ final class UpstreamLogin {
     private static final EtcdMethod<AuthenticateRequest, AuthenticateResponse> AUTHENTICATE =
             EtcdMethod.local(AuthGrpc.getAuthenticateMethod(), AuthenticateResponse.parser());
     private static final long ANSWER_MILLIS = 2_500;
-    private static final Set<EtcdError> NO_GOOD_TOKEN =
+    static final Set<EtcdError> NO_GOOD_TOKEN =
             EnumSet.of(EtcdError.USER_EMPTY, EtcdError.INVALID_AUTH_TOKEN, EtcdError.AUTH_OLD_REVISION);
 
     /** Begins a call as it is. */

@@ -13,14 +13,11 @@ import io.garboard.core.service.WatchService;
 import io.garboard.etcd.rpc.AlarmMember;
 import io.garboard.etcd.rpc.ResponseHeader;
 import io.garboard.etcd.rpc.StatusResponse;
-import io.garboard.proxy.tls.ReloadingTls;
-import io.garboard.proxy.transport.EventLoops;
+import io.netty.channel.EventLoopGroup;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,9 +35,6 @@ public final class UpstreamMember implements Member, AutoCloseable {
     private final MaintenanceService maintenance;
     private final ClusterService cluster;
     private final AuthService auth;
-    /** Its thread begins with the first certificate. */
-    private final ScheduledExecutorService tlsChecks =
-            Executors.newSingleThreadScheduledExecutor(UpstreamMember::daemon);
 
     /**
      * Connects to nothing yet.
@@ -50,7 +44,7 @@ public final class UpstreamMember implements Member, AutoCloseable {
      * @param loops of the proxy that this is served by
      * @throws IOException if a certificate cannot be read; the message names the file
      */
-    public UpstreamMember(UpstreamConfig config, @Nullable UpstreamConfig successor, EventLoops loops)
+    public UpstreamMember(UpstreamConfig config, @Nullable UpstreamConfig successor, EventLoopGroup loops)
             throws IOException {
         this.clusters = new UpstreamSuccession(
                 endpoints(config, loops), successor == null ? null : endpoints(successor, loops));
@@ -64,21 +58,10 @@ public final class UpstreamMember implements Member, AutoCloseable {
         this.auth = new UpstreamAuth(calls);
     }
 
-    private UpstreamEndpoints endpoints(UpstreamConfig config, EventLoops loops) throws IOException {
-        ReloadingTls tls = null;
-        if (config.endpoints().stream().anyMatch(endpoint -> endpoint.scheme().isTls())) {
-            tls = new ReloadingTls(config.tls());
-            var unused = tls.checkPeriodically(tlsChecks);
-        }
-        UpstreamEndpoints endpoints = new UpstreamEndpoints(config, tls, loops.group());
+    private UpstreamEndpoints endpoints(UpstreamConfig config, EventLoopGroup loops) throws IOException {
+        UpstreamEndpoints endpoints = new UpstreamEndpoints(config, loops);
         both.add(endpoints);
         return endpoints;
-    }
-
-    private static Thread daemon(Runnable task) {
-        Thread thread = new Thread(task, "garboard-upstream-tls");
-        thread.setDaemon(true);
-        return thread;
     }
 
     /**
@@ -169,7 +152,6 @@ public final class UpstreamMember implements Member, AutoCloseable {
         monitor.close();
         clusters.close();
         both.forEach(UpstreamEndpoints::close);
-        tlsChecks.shutdownNow();
     }
 
     /** What the upstream's status tells. All else is among its own metrics. */

@@ -76,7 +76,7 @@ final class UpstreamMonitor implements AutoCloseable {
         long began = System.nanoTime();
         while (!look()) {
             if (TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began) > timeoutMillis) {
-                throw new IOException("no answer from " + endpoints);
+                throw new IOException("no answer from " + endpoints.describeFailures());
             }
             TimeUnit.MILLISECONDS.sleep(INTERVAL_MILLIS);
         }

@@ -27,6 +27,7 @@ final class UpstreamStream implements UpstreamCall.Listener {
     private boolean begun;
     private boolean closed;
     private boolean held;
+    private boolean unseen;
     private @Nullable UpstreamCall call;
     private @Nullable Status end;
 
@@ -87,6 +88,7 @@ final class UpstreamStream implements UpstreamCall.Listener {
     public void ended(Status status, boolean unseen) {
         synchronized (this) {
             end = status;
+            this.unseen = unseen;
         }
         onReady.run();
     }
@@ -115,6 +117,11 @@ final class UpstreamStream implements UpstreamCall.Listener {
     /** How the call has ended, once everything before that was polled; null before. */
     synchronized @Nullable Status end() {
         return responses.isEmpty() ? end : null;
+    }
+
+    /** Whether the call has ended without reaching a server. */
+    synchronized boolean isUnseen() {
+        return unseen;
     }
 
     /** Nobody polls any more. Idempotent. */

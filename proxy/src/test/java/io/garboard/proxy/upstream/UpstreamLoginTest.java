@@ -10,7 +10,6 @@ import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.proxy.upstream.UpstreamConfig.User;
 import io.garboard.proxy.upstream.UpstreamConnection.Opening;
 import io.grpc.Status;
-import io.netty.util.AsciiString;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -63,8 +62,13 @@ class UpstreamLoginTest {
     }
 
     private void call(boolean last) {
-        Opening opening =
-                new Opening(AsciiString.of("/kv"), null, true, Long.MAX_VALUE, RangeRequest.getDefaultInstance(), last);
+        Opening opening = new Opening(
+                UpstreamMonitor.STATUS.descriptor(),
+                null,
+                true,
+                Long.MAX_VALUE,
+                RangeRequest.getDefaultInstance(),
+                last);
         login.call(
                 opening,
                 new UpstreamCall.Listener() {

@@ -12,7 +12,7 @@ import io.garboard.backup.RestorePlan;
 import io.garboard.backup.RestoreTarget;
 import io.garboard.backup.TimelineLink;
 import io.garboard.proxy.api.BackupRequests;
-import io.garboard.proxy.client.MemberClient;
+import io.garboard.proxy.upstream.MemberClient;
 import io.garboard.server.config.ConfigException;
 import io.garboard.server.plugin.OtherProviders;
 import io.garboard.server.wiring.BackupRestoration;

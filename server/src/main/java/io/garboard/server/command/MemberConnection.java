@@ -1,9 +1,16 @@
 package io.garboard.server.command;
 
-import io.garboard.proxy.client.MemberClient;
+import io.garboard.proxy.ListenUrl;
+import io.garboard.proxy.tls.ClientTlsFiles;
+import io.garboard.proxy.tls.TlsConfig;
+import io.garboard.proxy.upstream.MemberClient;
+import io.garboard.proxy.upstream.UpstreamConfig;
+import io.garboard.proxy.upstream.UpstreamConfig.User;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -43,32 +50,44 @@ final class MemberConnection {
             description = "That user's password; asked for if none follows. By default that of ETCDCTL_PASSWORD.")
     private @Nullable String password;
 
-    /** @throws IOException if the member does not take the user, or cannot be reached to ask */
     MemberClient open() throws IOException {
-        return open(endpoints().get(0));
+        return open(endpoints);
     }
 
-    /** @throws IOException if the member does not take the user, or cannot be reached to ask */
-    MemberClient open(String endpoint) throws IOException {
-        MemberClient client = new MemberClient(endpoint, cacert, cert, key);
-        if (user != null) {
-            try {
-                authenticate(client, user);
-            } catch (IOException | RuntimeException e) {
-                client.close();
-                throw e;
+    MemberClient open(String urls) throws IOException {
+        String login = user;
+        if (user != null && !user.contains(":")) {
+            if (password == null) {
+                throw new IOException("--user " + user + " needs --password, or ETCDCTL_PASSWORD");
             }
+            login = user + ":" + password;
         }
-        return client;
+        return new MemberClient(config(urls, cacert, cert, key, login), Duration.ZERO);
     }
 
-    private void authenticate(MemberClient client, String named) throws IOException {
-        int colon = named.indexOf(':');
-        String secret = colon < 0 ? password : named.substring(colon + 1);
-        if (secret == null) {
-            throw new IOException("--user " + named + " needs --password, or ETCDCTL_PASSWORD");
+    /**
+     * @param urls separated by commas
+     * @param user {@code NAME:PASSWORD}
+     */
+    static UpstreamConfig config(
+            String urls, @Nullable Path cacert, @Nullable Path cert, @Nullable Path key, @Nullable String user)
+            throws IOException {
+        if (user != null && user.indexOf(':') <= 0) {
+            throw new IOException("--user: no user and password (expected: NAME:PASSWORD)");
         }
-        client.authenticate(colon < 0 ? named : named.substring(0, colon), secret);
+        try {
+            TlsConfig tls = TlsConfig.ofClient(
+                    cert == null ? TlsConfig.NO_FILE : cert, key == null ? TlsConfig.NO_FILE : key, cacert);
+            return new UpstreamConfig(
+                    Stream.of(urls.split(",", -1))
+                            .filter(url -> !url.isBlank())
+                            .map(url -> ListenUrl.parseEndpoint(url, cacert != null || cert != null))
+                            .toList(),
+                    new ClientTlsFiles(tls),
+                    user == null ? null : User.parse(user));
+        } catch (IllegalArgumentException e) {
+            throw new IOException(e.getMessage(), e);
+        }
     }
 
     List<String> endpoints() {

@@ -1,11 +1,8 @@
 package io.garboard.server.command;
 
 import io.garboard.migration.Migration;
-import io.garboard.proxy.client.MemberClient;
-import io.garboard.proxy.client.SnapshotSave;
-import io.garboard.proxy.upstream.UpstreamConfig.User;
+import io.garboard.proxy.upstream.UpstreamConfig;
 import io.garboard.server.wiring.RemoteCluster;
-import io.garboard.server.wiring.RemoteCluster.Access;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -104,7 +101,8 @@ final class MigrateCommand implements Callable<Integer> {
         if (switchOver && giveUp) {
             throw new ParameterException(spec.commandLine(), "--switch and --give-up exclude each other");
         }
-        try (RemoteCluster old = new RemoteCluster(new Access(from, fromCacert, fromCert, fromKey, user))) {
+        try (RemoteCluster old =
+                new RemoteCluster(MemberConnection.config(from, fromCacert, fromCert, fromKey, user))) {
             if (save != null) {
                 save(old, save);
                 return 0;
@@ -133,8 +131,8 @@ final class MigrateCommand implements Callable<Integer> {
     }
 
     /** Members of both are in the same place as a rule, with certificates of one authority. */
-    private Access accessToNew(String url) {
-        return new Access(
+    private UpstreamConfig accessToNew(String url) throws IOException {
+        return MemberConnection.config(
                 url,
                 toCacert == null ? fromCacert : toCacert,
                 toCert == null ? fromCert : toCert,
@@ -143,14 +141,8 @@ final class MigrateCommand implements Callable<Integer> {
     }
 
     private void save(RemoteCluster old, Path file) throws IOException {
-        Migration.mark(old.cluster());
-        try (MemberClient client = new MemberClient(from.split(",", -1)[0], fromCacert, fromCert, fromKey);
-                Progress progress = new Progress(spec.commandLine().getErr(), "to save")) {
-            if (user != null) {
-                User own = User.parse(user);
-                client.authenticate(own.name(), own.password());
-            }
-            SnapshotSave.run(client, file, progress::left);
+        try (Progress progress = new Progress(spec.commandLine().getErr(), "to save")) {
+            old.save(file, progress::left);
         }
         out.println("saved at " + file + ": restore the new cluster from it, start it, and go on with --to");
         out.println(

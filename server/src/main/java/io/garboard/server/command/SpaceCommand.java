@@ -4,7 +4,7 @@ import io.garboard.console.wire.ConsoleGrpc;
 import io.garboard.console.wire.ObjectUsage;
 import io.garboard.console.wire.SpaceResponse;
 import io.garboard.console.wire.Usage;
-import io.garboard.proxy.client.MemberClient;
+import io.garboard.proxy.upstream.MemberClient;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.Comparator;

@@ -1,6 +1,7 @@
 package io.garboard.server.config;
 
 import io.garboard.proxy.ProxyConfig;
+import io.garboard.proxy.tls.ClientTlsFiles;
 import io.garboard.proxy.tls.TlsConfig;
 import io.garboard.proxy.upstream.UpstreamConfig;
 import io.garboard.server.flags.FlagValues;
@@ -62,7 +63,8 @@ public record UpstreamProxyConfig(
                 Path.of(flags.string(shown + "-key")),
                 authorities == null ? flags.path("upstream-cacert") : authorities);
         try {
-            return new UpstreamConfig(flags.urls(name), tls, user(flags.path("upstream-user-file")));
+            return new UpstreamConfig(
+                    flags.urls(name), new ClientTlsFiles(tls), user(flags.path("upstream-user-file")));
         } catch (IllegalArgumentException e) {
             throw new ConfigException("--" + name + ": " + e.getMessage(), e);
         }

@@ -47,7 +47,8 @@ public final class UpstreamAssembly implements ProxyProcess.Assembly {
         Parts parts = new Parts();
         try {
             EventLoops loops = EventLoops.ofProxy();
-            UpstreamMember upstream = parts.add(new UpstreamMember(config.upstream(), config.successor(), loops));
+            UpstreamMember upstream =
+                    parts.add(new UpstreamMember(config.upstream(), config.successor(), loops.group()));
             LOG.info("waiting for the upstream: {}", config.upstream().endpoints());
             upstream.awaitAnswer(Long.MAX_VALUE);
             LOG.info("the upstream is etcd {}", upstream.version());

@@ -119,9 +119,9 @@ class CommandsTest {
     void aMemberThatIsNotThereIsSaidToBeAway(@TempDir Path directory) {
         String file = directory.resolve("saved.db").toString();
         assertThat(run("snapshot", "save", file, "--endpoints=127.0.0.1:1")).isEqualTo(ExitCode.START_FAILED);
-        assertThat(err()).contains("the member cannot be asked").contains("refused");
+        assertThat(err()).contains("cannot connect to http://127.0.0.1:1").contains("refused");
         assertThat(run("backup", "now", "--endpoints=127.0.0.1:1")).isEqualTo(ExitCode.START_FAILED);
-        assertThat(err()).contains("the member cannot be asked").contains("refused");
+        assertThat(err()).contains("cannot connect to http://127.0.0.1:1").contains("refused");
     }
 
     @Test

@@ -1,4 +1,4 @@
-package io.garboard.proxy.client;
+package io.garboard.proxy.upstream;
 
 import io.garboard.etcd.rpc.MaintenanceGrpc;
 import io.garboard.etcd.rpc.SnapshotResponse;
