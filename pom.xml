@@ -22,6 +22,7 @@
     <module>etcd/bolt-file</module>
     <module>testing/backend-tck</module>
     <module>raft-core</module>
+    <module>etcd/etcd-client</module>
     <module>backend-lmdb</module>
     <module>backend-sqlite</module>
     <module>encryption</module>
@@ -323,6 +324,11 @@
       <dependency>
         <groupId>io.garboard</groupId>
         <artifactId>api-spi</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.garboard</groupId>
+        <artifactId>etcd-client</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -19,6 +19,10 @@
     </dependency>
     <dependency>
       <groupId>io.garboard</groupId>
+      <artifactId>etcd-client</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.garboard</groupId>
       <artifactId>encryption</artifactId>
     </dependency>
     <dependency>

@@ -28,6 +28,10 @@
     </dependency>
     <dependency>
       <groupId>io.garboard</groupId>
+      <artifactId>etcd-client</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.garboard</groupId>
       <artifactId>api-spi</artifactId>
     </dependency>
     <dependency>

@@ -20,6 +20,10 @@
     </dependency>
     <dependency>
       <groupId>io.garboard</groupId>
+      <artifactId>etcd-client</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.garboard</groupId>
       <artifactId>etcd-api</artifactId>
     </dependency>
     <dependency>

@@ -1,5 +1,6 @@
 package io.garboard.proxy;
 
+import io.garboard.client.ListenUrl;
 import io.garboard.proxy.tls.TlsConfig;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -2,12 +2,13 @@ package io.garboard.proxy;
 
 import com.linecorp.armeria.client.ClientFactory;
 import com.linecorp.armeria.client.grpc.GrpcClients;
+import io.garboard.client.ListenUrl;
+import io.garboard.client.UpstreamConfig;
+import io.garboard.client.UpstreamMember;
 import io.garboard.proxy.metrics.MetricsRegistry;
 import io.garboard.proxy.tls.ClientTlsFiles;
 import io.garboard.proxy.tls.TlsConfig;
 import io.garboard.proxy.transport.EventLoops;
-import io.garboard.proxy.upstream.UpstreamConfig;
-import io.garboard.proxy.upstream.UpstreamMember;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;

@@ -1,14 +1,14 @@
 package io.garboard.server;
 
 import com.google.protobuf.ByteString;
+import io.garboard.client.ClientTls;
+import io.garboard.client.ListenUrl;
+import io.garboard.client.MemberClient;
+import io.garboard.client.UpstreamConfig;
 import io.garboard.etcd.rpc.KVGrpc;
 import io.garboard.etcd.rpc.RangeRequest;
-import io.garboard.proxy.ListenUrl;
 import io.garboard.proxy.tls.ClientTlsFiles;
 import io.garboard.proxy.tls.TlsConfig;
-import io.garboard.proxy.upstream.ClientTls;
-import io.garboard.proxy.upstream.MemberClient;
-import io.garboard.proxy.upstream.UpstreamConfig;
 import io.garboard.server.command.Commands;
 import io.garboard.server.command.ServerHelp;
 import io.garboard.server.config.ConfigException;

@@ -1,5 +1,6 @@
 package io.garboard.proxy.peer;
 
+import io.garboard.client.ListenUrl;
 import io.garboard.core.peer.PeerAddress;
 import io.garboard.core.peer.PeerCallback;
 import io.garboard.core.peer.PeerFailure;
@@ -9,7 +10,6 @@ import io.garboard.core.peer.SnapshotCallback;
 import io.garboard.core.peer.SnapshotFile;
 import io.garboard.core.peer.wire.PeerRequest;
 import io.garboard.core.raft.Message;
-import io.garboard.proxy.ListenUrl;
 import io.garboard.proxy.tls.PeerTls;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;

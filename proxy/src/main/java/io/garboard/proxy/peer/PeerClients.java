@@ -9,7 +9,7 @@ import com.linecorp.armeria.client.WebClient;
 import com.linecorp.armeria.common.SessionProtocol;
 import com.linecorp.armeria.common.util.DomainSocketAddress;
 import com.linecorp.armeria.common.util.EventLoopGroups;
-import io.garboard.proxy.ListenUrl;
+import io.garboard.client.ListenUrl;
 import io.garboard.proxy.tls.PeerTls;
 import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import io.netty.channel.ChannelOption;

@@ -1,6 +1,6 @@
 package io.garboard.proxy.tls;
 
-import io.garboard.proxy.upstream.ClientTls;
+import io.garboard.client.ClientTls;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;

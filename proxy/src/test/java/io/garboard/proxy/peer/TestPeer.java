@@ -1,7 +1,7 @@
 package io.garboard.proxy.peer;
 
+import io.garboard.client.ListenUrl;
 import io.garboard.core.peer.PeerAddress;
-import io.garboard.proxy.ListenUrl;
 import io.garboard.proxy.Versions;
 import io.garboard.proxy.tls.PeerTlsConfig;
 import io.micrometer.core.instrument.MeterRegistry;

@@ -1,8 +1,8 @@
 package io.garboard.server.command;
 
+import io.garboard.client.MemberClient;
 import io.garboard.encryption.local.LocalKeyFile;
 import io.garboard.proxy.api.KeyringRequests;
-import io.garboard.proxy.upstream.MemberClient;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;

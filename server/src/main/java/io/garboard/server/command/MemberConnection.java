@@ -1,11 +1,11 @@
 package io.garboard.server.command;
 
-import io.garboard.proxy.ListenUrl;
+import io.garboard.client.ListenUrl;
+import io.garboard.client.MemberClient;
+import io.garboard.client.UpstreamConfig;
+import io.garboard.client.UpstreamConfig.User;
 import io.garboard.proxy.tls.ClientTlsFiles;
 import io.garboard.proxy.tls.TlsConfig;
-import io.garboard.proxy.upstream.MemberClient;
-import io.garboard.proxy.upstream.UpstreamConfig;
-import io.garboard.proxy.upstream.UpstreamConfig.User;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,8 +1,8 @@
 package io.garboard.server.command;
 
+import io.garboard.client.UpstreamConfig;
 import io.garboard.migration.Migration;
-import io.garboard.proxy.upstream.UpstreamConfig;
-import io.garboard.server.wiring.RemoteCluster;
+import io.garboard.migration.RemoteCluster;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;

@@ -1,9 +1,9 @@
 package io.garboard.server.command;
 
+import io.garboard.client.MemberClient;
+import io.garboard.client.SnapshotSave;
 import io.garboard.core.backup.SavedState;
 import io.garboard.core.backup.SavedState.Summary;
-import io.garboard.proxy.upstream.MemberClient;
-import io.garboard.proxy.upstream.SnapshotSave;
 import io.garboard.server.wiring.Restoration;
 import io.garboard.server.wiring.SnapshotDecryption;
 import java.io.IOException;

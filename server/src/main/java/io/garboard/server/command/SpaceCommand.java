@@ -1,10 +1,10 @@
 package io.garboard.server.command;
 
+import io.garboard.client.MemberClient;
 import io.garboard.console.wire.ConsoleGrpc;
 import io.garboard.console.wire.ObjectUsage;
 import io.garboard.console.wire.SpaceResponse;
 import io.garboard.console.wire.Usage;
-import io.garboard.proxy.upstream.MemberClient;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.Comparator;

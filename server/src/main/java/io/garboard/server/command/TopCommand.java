@@ -1,9 +1,9 @@
 package io.garboard.server.command;
 
+import io.garboard.client.MemberClient;
 import io.garboard.console.wire.ConsoleGrpc;
 import io.garboard.console.wire.Flow;
 import io.garboard.console.wire.TrafficResponse;
-import io.garboard.proxy.upstream.MemberClient;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.Locale;

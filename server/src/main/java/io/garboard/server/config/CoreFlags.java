@@ -5,6 +5,7 @@ import static io.garboard.server.config.BoundedFlags.notNegative;
 import static io.garboard.server.config.BoundedFlags.number;
 import static io.garboard.server.config.BoundedFlags.numberOr;
 
+import io.garboard.client.ListenUrl;
 import io.garboard.core.apply.ApplyConfig;
 import io.garboard.core.auth.AuthConfig;
 import io.garboard.core.compaction.AutoCompaction;
@@ -16,7 +17,6 @@ import io.garboard.core.storage.BufferLimits;
 import io.garboard.core.storage.Tables;
 import io.garboard.core.wal.WalIdentity;
 import io.garboard.core.watch.WatchConfig;
-import io.garboard.proxy.ListenUrl;
 import io.garboard.proxy.RequestLimits;
 import io.garboard.server.config.FeatureGates.Gate;
 import io.garboard.server.flags.FlagException;

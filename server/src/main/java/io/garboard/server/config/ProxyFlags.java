@@ -1,10 +1,10 @@
 package io.garboard.server.config;
 
+import io.garboard.client.ListenUrl;
 import io.garboard.core.member.EtcdVersion;
 import io.garboard.core.wal.WalIdentity;
 import io.garboard.proxy.AccessRules;
 import io.garboard.proxy.Keepalive;
-import io.garboard.proxy.ListenUrl;
 import io.garboard.proxy.ProxyConfig;
 import io.garboard.proxy.RequestLimits;
 import io.garboard.proxy.Versions;

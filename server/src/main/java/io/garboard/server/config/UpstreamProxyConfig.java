@@ -1,9 +1,9 @@
 package io.garboard.server.config;
 
+import io.garboard.client.UpstreamConfig;
 import io.garboard.proxy.ProxyConfig;
 import io.garboard.proxy.tls.ClientTlsFiles;
 import io.garboard.proxy.tls.TlsConfig;
-import io.garboard.proxy.upstream.UpstreamConfig;
 import io.garboard.server.flags.FlagValues;
 import java.io.IOException;
 import java.nio.file.Files;

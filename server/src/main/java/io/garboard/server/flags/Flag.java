@@ -1,6 +1,6 @@
 package io.garboard.server.flags;
 
-import io.garboard.proxy.ListenUrl;
+import io.garboard.client.ListenUrl;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;

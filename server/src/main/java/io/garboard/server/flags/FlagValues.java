@@ -1,6 +1,6 @@
 package io.garboard.server.flags;
 
-import io.garboard.proxy.ListenUrl;
+import io.garboard.client.ListenUrl;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

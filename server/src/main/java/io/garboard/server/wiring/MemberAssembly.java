@@ -1,5 +1,6 @@
 package io.garboard.server.wiring;
 
+import io.garboard.client.ListenUrl;
 import io.garboard.console.ConsoleService;
 import io.garboard.core.member.MemberConfig;
 import io.garboard.core.member.MemberEnvironment;
@@ -11,7 +12,6 @@ import io.garboard.core.node.FaultHandler;
 import io.garboard.core.snapshot.EngineDirectories;
 import io.garboard.encryption.config.EncryptionConfig;
 import io.garboard.encryption.config.KeyServiceCatalog;
-import io.garboard.proxy.ListenUrl;
 import io.garboard.proxy.ProxyServer;
 import io.garboard.proxy.WarmUp;
 import io.garboard.proxy.metrics.Durations.Kind;

@@ -1,16 +1,16 @@
 package io.garboard.server.wiring;
 
+import io.garboard.client.ListenUrl;
+import io.garboard.client.UpstreamMember;
 import io.garboard.core.service.Member;
 import io.garboard.encryption.config.EncryptionConfig;
 import io.garboard.encryption.config.KeyServiceCatalog;
 import io.garboard.encryption.shared.SharedEncryption;
-import io.garboard.proxy.ListenUrl;
 import io.garboard.proxy.ProxyServer;
 import io.garboard.proxy.Versions;
 import io.garboard.proxy.WarmUp;
 import io.garboard.proxy.metrics.MetricsRegistry;
 import io.garboard.proxy.transport.EventLoops;
-import io.garboard.proxy.upstream.UpstreamMember;
 import io.garboard.server.config.UpstreamProxyConfig;
 import io.garboard.server.launch.ProxyProcess;
 import io.garboard.server.launch.ServerAssembly.RunningServer;

@@ -41,6 +41,7 @@ class ModuleArrowsTest {
     private static final String S3 = "io.garboard.backup.s3..";
     private static final String CONSOLE = "io.garboard.console..";
     private static final String MIGRATION = "io.garboard.migration..";
+    private static final String CLIENT = "io.garboard.client..";
     private static final String PROXY = "io.garboard.proxy..";
     private static final String SERVER = "io.garboard.server..";
 
@@ -186,7 +187,7 @@ class ModuleArrowsTest {
     @ArchTest
     static final ArchRule theNetworkStaysInTheProxy = noClasses()
             .that()
-            .resideOutsideOfPackages(PROXY, KMS_PLUGIN_CLIENT, "io.garboard.bench..")
+            .resideOutsideOfPackages(PROXY, CLIENT, KMS_PLUGIN_CLIENT, "io.garboard.bench..")
             .should()
             .dependOnClassesThat()
             .resideInAnyPackage("com.linecorp.armeria..", "io.netty..");

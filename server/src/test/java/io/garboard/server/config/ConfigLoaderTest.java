@@ -3,6 +3,7 @@ package io.garboard.server.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.garboard.client.ListenUrl;
 import io.garboard.core.apply.ApplyConfig;
 import io.garboard.core.compaction.AutoCompaction;
 import io.garboard.core.member.ClusterSettings;
@@ -12,7 +13,6 @@ import io.garboard.core.storage.Tables;
 import io.garboard.core.wal.WalIdentity;
 import io.garboard.proxy.AccessRules;
 import io.garboard.proxy.Keepalive;
-import io.garboard.proxy.ListenUrl;
 import io.garboard.proxy.ProxyConfig;
 import io.garboard.proxy.RequestLimits;
 import io.garboard.proxy.Versions;

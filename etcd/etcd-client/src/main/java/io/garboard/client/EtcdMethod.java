@@ -1,0 +1,100 @@
+package io.garboard.client;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.Empty;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.Parser;
+import com.google.protobuf.UnsafeByteOperations;
+import io.grpc.KnownLength;
+import io.grpc.MethodDescriptor;
+import io.grpc.protobuf.ProtoUtils;
+import java.io.ByteArrayInputStream;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+
+/**
+ * A method of etcd's, with the form in which its responses are wanted here.
+ *
+ * @param descriptor leaves responses encoded
+ * @param kind what its answers tell
+ */
+@SuppressWarnings("UnusedTypeParameter") // the request's, so that none goes to another method
+record EtcdMethod<I extends MessageLite, O extends MessageLite>(
+        MethodDescriptor<MessageLite, byte[]> descriptor, Parser<O> responses, Kind kind) {
+    @SuppressWarnings("unchecked") // it encodes any message; the type matters only for parsing
+    private static final MethodDescriptor.Marshaller<MessageLite> REQUESTS = (MethodDescriptor.Marshaller<MessageLite>)
+            (MethodDescriptor.Marshaller<?>) ProtoUtils.marshaller(Empty.getDefaultInstance());
+
+    private static final MethodDescriptor.Marshaller<byte[]> BYTES = new MethodDescriptor.Marshaller<>() {
+        @Override
+        public InputStream stream(byte[] message) {
+            return new ByteArrayInputStream(message);
+        }
+
+        @Override
+        public byte[] parse(InputStream in) {
+            try {
+                if (!(in instanceof KnownLength)) {
+                    return in.readAllBytes();
+                }
+                byte[] message = new byte[in.available()];
+                new DataInputStream(in).readFully(message);
+                return message;
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+    };
+
+    /** @param name {@code service/method} */
+    static MethodDescriptor<MessageLite, byte[]> descriptor(String name, MethodDescriptor.MethodType type) {
+        return MethodDescriptor.newBuilder(REQUESTS, BYTES)
+                .setFullMethodName(name)
+                .setType(type)
+                .build();
+    }
+
+    enum Kind {
+        /** It may change something: then it is not asked for once its caller is gone. */
+        CHANGES,
+        /** How things are in the cluster at the moment. */
+        READS,
+        /** What one member knows, and be it old. */
+        LOCAL
+    }
+
+    /** @param responses of the response type, or of a view of it ({@code io.garboard.etcd.wire}) */
+    static <I extends MessageLite, O extends MessageLite> EtcdMethod<I, O> reads(
+            MethodDescriptor<I, ?> descriptor, Parser<O> responses) {
+        return new EtcdMethod<>(
+                descriptor(descriptor.getFullMethodName(), descriptor.getType()), responses, Kind.READS);
+    }
+
+    static <I extends MessageLite, O extends MessageLite> EtcdMethod<I, O> local(
+            MethodDescriptor<I, ?> descriptor, Parser<O> responses) {
+        return new EtcdMethod<>(
+                descriptor(descriptor.getFullMethodName(), descriptor.getType()), responses, Kind.LOCAL);
+    }
+
+    static <I extends MessageLite, O extends MessageLite> EtcdMethod<I, O> changes(
+            MethodDescriptor<I, ?> descriptor, Parser<O> responses) {
+        return new EtcdMethod<>(
+                descriptor(descriptor.getFullMethodName(), descriptor.getType()), responses, Kind.CHANGES);
+    }
+
+    boolean changes() {
+        return kind == Kind.CHANGES;
+    }
+
+    /** Values are not copied out of {@code message}, which must not change any more. */
+    O parse(byte[] message) throws InvalidProtocolBufferException {
+        CodedInputStream in = UnsafeByteOperations.unsafeWrap(message).newCodedInput();
+        in.enableAliasing(true);
+        O response = responses.parseFrom(in);
+        in.checkLastTagWas(0);
+        return response;
+    }
+}

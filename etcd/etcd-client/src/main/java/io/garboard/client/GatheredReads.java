@@ -1,0 +1,193 @@
+package io.garboard.client;
+
+import io.garboard.core.error.EtcdError;
+import io.garboard.core.service.RequestContext;
+import io.garboard.core.service.ResponseCallback;
+import io.garboard.etcd.rpc.RangeRequest;
+import io.garboard.etcd.rpc.RequestOp;
+import io.garboard.etcd.rpc.TxnRequest;
+import io.garboard.etcd.wire.RangeResponse;
+import io.garboard.etcd.wire.TxnResponse;
+import io.netty.util.concurrent.FastThreadLocal;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Queue;
+
+/**
+ * Asks for many single keys at once. While some reads are under way, those that come gather, and go together as one
+ * transaction: to an etcd that costs a fraction of as many requests. Where nothing is under way, nothing waits.
+ *
+ * <p>Each event loop gathers for itself; other threads do not gather.
+ */
+final class GatheredReads {
+
+    /** An etcd takes 128 operations in a transaction, unless it is told otherwise. */
+    private volatile int groupMax = 100;
+
+    /** The next group is put together while the one before is being read. */
+    private static final int GROUPS_UNDER_WAY = 2;
+
+    private final UpstreamKv kv;
+    private final FastThreadLocal<Group> groups = new FastThreadLocal<>() {
+        @Override
+        protected Group initialValue() {
+            return new Group();
+        }
+    };
+
+    GatheredReads(UpstreamKv kv) {
+        this.kv = kv;
+    }
+
+    /** Whether a read may go with others: it cannot fail for what it asks for, and its answer is short. */
+    static boolean mayGather(RangeRequest request) {
+        return request.getRangeEnd().isEmpty()
+                && !request.getKey().isEmpty()
+                && request.getRevision() == 0
+                && !request.getSerializable();
+    }
+
+    /** To be called on an event loop, on which the callback is called, too. */
+    void read(RequestContext context, RangeRequest request, ResponseCallback<RangeResponse> callback) {
+        groups.get().add(new Read(context, request, callback));
+    }
+
+    private record Read(RequestContext context, RangeRequest request, ResponseCallback<RangeResponse> callback) {
+
+        boolean isOfSameUser(Read other) {
+            return Objects.equals(
+                    context.credentials().token(), other.context.credentials().token());
+        }
+    }
+
+    /** The reads of one event loop, and confined to it. */
+    private final class Group {
+
+        private final Queue<Read> waiting = new ArrayDeque<>();
+        private int underWay;
+
+        void add(Read read) {
+            waiting.add(read);
+            sendIfFree();
+        }
+
+        private void sendIfFree() {
+            while (underWay < GROUPS_UNDER_WAY && !waiting.isEmpty()) {
+                underWay++;
+                send();
+            }
+        }
+
+        private void ended() {
+            underWay--;
+            sendIfFree();
+        }
+
+        private void send() {
+            Read first = waiting.remove();
+            Read next = waiting.peek();
+            if (next == null || !next.isOfSameUser(first)) {
+                kv.readAlone(first.context, first.request, new Ended<>(first.callback));
+                return;
+            }
+            List<Read> reads = new ArrayList<>();
+            reads.add(first);
+            TxnRequest.Builder txn = TxnRequest.newBuilder().addSuccess(read(first));
+            while (next != null && reads.size() < groupMax && next.isOfSameUser(first)) {
+                reads.add(next);
+                txn.addSuccess(read(next));
+                waiting.remove();
+                next = waiting.peek();
+            }
+            RequestContext together = first.context.detached();
+            kv.txn(together, txn.build(), new Together(reads));
+        }
+
+        private static RequestOp read(Read read) {
+            return RequestOp.newBuilder().setRequestRange(read.request).build();
+        }
+
+        /** Lets the next ones go once an answer is here, and passes it on. */
+        private final class Ended<T> implements ResponseCallback<T> {
+
+            private final ResponseCallback<T> callback;
+
+            Ended(ResponseCallback<T> callback) {
+                this.callback = callback;
+            }
+
+            @Override
+            public void succeed(T response) {
+                ended();
+                callback.succeed(response);
+            }
+
+            @Override
+            public void fail(EtcdError error) {
+                ended();
+                callback.fail(error);
+            }
+
+            @Override
+            public void fail(EtcdError error, String text) {
+                ended();
+                callback.fail(error, text);
+            }
+        }
+
+        private final class Together implements ResponseCallback<TxnResponse> {
+
+            private final List<Read> reads;
+
+            Together(List<Read> reads) {
+                this.reads = reads;
+            }
+
+            @Override
+            public void succeed(TxnResponse response) {
+                ended();
+                for (int i = 0; i < reads.size(); i++) {
+                    reads.get(i)
+                            .callback
+                            .succeed(response.getResponses(i).getResponseRange().toBuilder()
+                                    .setHeader(response.getHeader())
+                                    .build());
+                }
+            }
+
+            @Override
+            public void fail(EtcdError error) {
+                fail(error, error.text());
+            }
+
+            @Override
+            public void fail(EtcdError error, String text) {
+                if (error == EtcdError.TOO_MANY_OPS) {
+                    groupMax = Math.max(1, groupMax / 2);
+                }
+                switch (error.code()) {
+                    case PERMISSION_DENIED, INVALID_ARGUMENT, RESOURCE_EXHAUSTED -> alone();
+                    default -> {
+                        // It is the same for each of them.
+                        ended();
+                        reads.forEach(read -> read.callback.fail(error, text));
+                    }
+                }
+            }
+
+            /** One of them may not be allowed to, and each gets the answer that it would have had. */
+            private void alone() {
+                ended();
+                for (Read read : reads) {
+                    if (read.context.isEnded()) {
+                        read.callback.fail(EtcdError.REQUEST_CANCELED);
+                    } else {
+                        kv.readAlone(read.context, read.request, read.callback);
+                    }
+                }
+            }
+        }
+    }
+}

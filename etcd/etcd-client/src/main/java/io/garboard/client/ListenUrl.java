@@ -1,0 +1,154 @@
+package io.garboard.client;
+
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.util.Locale;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * A URL as etcd's flags take it: {@code http://HOST:PORT}, {@code https://HOST:PORT}, {@code unix://PATH} or
+ * {@code unixs://PATH} (TLS over a unix socket).
+ *
+ * @param scheme how to speak
+ * @param host an address or name without brackets; empty for all addresses, and for unix sockets
+ * @param port 0 lets the system choose; 0 for unix sockets too
+ * @param path the file of a unix socket (host and path run together, as etcd does); empty otherwise
+ */
+public record ListenUrl(Scheme scheme, String host, int port, String path) {
+
+    private static final Pattern IPV4 = Pattern.compile("(\\d{1,3})\\.(\\d{1,3})\\.(\\d{1,3})\\.(\\d{1,3})");
+    private static final Pattern PORT = Pattern.compile("\\d{1,5}");
+
+    /** How a listener speaks. */
+    public enum Scheme {
+        HTTP,
+        HTTPS,
+        UNIX,
+        UNIXS;
+
+        public boolean isTls() {
+            return this == HTTPS || this == UNIXS;
+        }
+
+        public boolean isUnix() {
+            return this == UNIX || this == UNIXS;
+        }
+
+        @Override
+        public String toString() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    /**
+     * Reads a URL as etcd does. {@code unix://name} and {@code unix://dir/name} are relative to the working directory.
+     *
+     * @throws IllegalArgumentException with etcd's sentence
+     */
+    public static ListenUrl parse(String given) {
+        String text = given.strip();
+        int colon = text.indexOf(':');
+        Scheme scheme = schemeOf(colon < 0 ? "" : text.substring(0, colon), text);
+        String rest = text.substring(colon + 1);
+        if (rest.startsWith("//")) {
+            rest = rest.substring(2);
+        }
+        if (!scheme.isUnix()) {
+            return tcp(scheme, rest, text);
+        }
+        if (rest.isEmpty()) {
+            throw new IllegalArgumentException("URL of a unix socket must contain a path: " + text);
+        }
+        return new ListenUrl(scheme, "", 0, rest);
+    }
+
+    /**
+     * Reads a client's endpoint: scheme and port are optional, and a path is ignored.
+     *
+     * @param tls whether an endpoint without a scheme is https
+     */
+    public static ListenUrl parseEndpoint(String given, boolean tls) {
+        String text = given.strip();
+        if (text.startsWith("unix:") || text.startsWith("unixs:")) {
+            return parse(text);
+        }
+        String url = (text.contains("://") ? text : (tls ? "https://" : "http://") + text)
+                .replaceFirst("(://[^/]*)/.*", "$1");
+        boolean hasPort = url.lastIndexOf(':') > Math.max(url.indexOf(':'), url.lastIndexOf(']'));
+        return parse(hasPort ? url : url + (url.startsWith("https:") ? ":443" : ":80"));
+    }
+
+    private static Scheme schemeOf(String name, String text) {
+        return switch (name.toLowerCase(Locale.ROOT)) {
+            case "http" -> Scheme.HTTP;
+            case "https" -> Scheme.HTTPS;
+            case "unix" -> Scheme.UNIX;
+            case "unixs" -> Scheme.UNIXS;
+            default -> throw new IllegalArgumentException("URL scheme must be http, https, unix, or unixs: " + text);
+        };
+    }
+
+    private static ListenUrl tcp(Scheme scheme, String rest, String text) {
+        int slash = rest.indexOf('/');
+        String authority = slash < 0 ? rest : rest.substring(0, slash);
+        int colon = authority.lastIndexOf(':');
+        boolean bracketed = authority.startsWith("[") && authority.lastIndexOf(']') == colon - 1;
+        boolean oneColon = colon >= 0 && (bracketed || authority.indexOf(':') == colon);
+        String port = authority.substring(colon + 1);
+        if (!oneColon
+                || authority.indexOf(' ') >= 0
+                || !PORT.matcher(port).matches()
+                || Integer.parseInt(port) > 65535) {
+            throw new IllegalArgumentException("URL address does not have the form \"host:port\": " + text);
+        }
+        if (slash >= 0) {
+            throw new IllegalArgumentException("URL must not contain a path: " + text);
+        }
+        String host = bracketed ? authority.substring(1, colon - 1) : authority.substring(0, colon);
+        return new ListenUrl(scheme, host, Integer.parseInt(port), "");
+    }
+
+    /** The same place with another port, e.g. the one the system chose. */
+    public ListenUrl withPort(int actualPort) {
+        return new ListenUrl(scheme, host, actualPort, path);
+    }
+
+    /** What a server's certificate must be valid for. For a unix socket that is its file name up to a colon, as in etcd. */
+    public String serverName() {
+        return scheme.isUnix() ? path.substring(path.lastIndexOf('/') + 1).replaceFirst(":.*", "") : host;
+    }
+
+    /** Whether it means all addresses, which a listener may and an advertised URL must not. */
+    public boolean isHostMissing() {
+        return !scheme.isUnix() && host.isEmpty();
+    }
+
+    /** Whether a listener can bind to it without asking a name server: a unix socket, localhost or a literal address. */
+    public boolean isBindable() {
+        return scheme.isUnix() || host.equals("localhost") || isIpLiteral(host);
+    }
+
+    private static boolean isIpLiteral(String host) {
+        if (IPV4.matcher(host).matches()) {
+            return Stream.of(host.split("\\.", -1)).allMatch(part -> Integer.parseInt(part) <= 255);
+        }
+        if (!host.contains(":")) {
+            return false;
+        }
+        try {
+            // With a colon in it the name can only be a literal, so this never asks a name server.
+            return InetAddress.getByName(host) != null;
+        } catch (UnknownHostException e) {
+            return false;
+        }
+    }
+
+    @Override
+    public String toString() {
+        if (scheme.isUnix()) {
+            return scheme + "://" + path;
+        }
+        return scheme + "://" + (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;
+    }
+}

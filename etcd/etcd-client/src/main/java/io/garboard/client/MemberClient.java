@@ -1,0 +1,192 @@
+package io.garboard.client;
+
+import com.google.protobuf.Empty;
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.StringValue;
+import io.garboard.client.UpstreamConfig.User;
+import io.garboard.client.UpstreamConnection.Opening;
+import io.garboard.core.error.EtcdError;
+import io.garboard.etcd.rpc.AuthGrpc;
+import io.garboard.etcd.rpc.AuthenticateRequest;
+import io.garboard.etcd.rpc.AuthenticateResponse;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** A blocking client with an event loop of its own, for commands. Confined to one thread. */
+public final class MemberClient implements AutoCloseable {
+    private final EventLoopGroup loop = new MultiThreadIoEventLoopGroup(
+            1, new DefaultThreadFactory("garboard-client", true), NioIoHandler.newFactory());
+    private final UpstreamConfig config;
+    private final UpstreamEndpoints endpoints;
+    private final long timeoutNanos;
+    private @Nullable UpstreamMember services;
+    private @Nullable String token;
+
+    /**
+     * Connects to nothing yet.
+     *
+     * @param timeout for each call; zero for none
+     * @throws IOException if a TLS file cannot be used
+     */
+    public MemberClient(UpstreamConfig config, Duration timeout) throws IOException {
+        this.config = config;
+        this.timeoutNanos = timeout.isZero() ? Long.MAX_VALUE : timeout.toNanos();
+        try {
+            this.endpoints = new UpstreamEndpoints(config, loop);
+        } catch (IOException e) {
+            var unused = loop.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+            throw e;
+        }
+    }
+
+    /** Takes what the member answers, message by message. */
+    @FunctionalInterface
+    public interface Messages {
+        void message(byte[] encoded) throws IOException;
+    }
+
+    /** A call that a server has ended with an error, or whose connection was lost. */
+    public static final class CallException extends IOException {
+        private final transient Status status;
+
+        CallException(Status status) {
+            super(Objects.requireNonNullElse(
+                    status.getDescription(), status.getCode().name()));
+            this.status = status;
+        }
+
+        public boolean isUnimplemented() {
+            return status.getCode() == Status.Code.UNIMPLEMENTED;
+        }
+
+        EtcdError error() {
+            return UpstreamFailure.of(status).error();
+        }
+    }
+
+    /**
+     * All of etcd's services, once a member has answered. They are closed with this client.
+     *
+     * @throws IOException if none answers in time
+     */
+    public UpstreamMember services(long timeoutMillis) throws IOException, InterruptedException {
+        if (services == null) {
+            services = new UpstreamMember(config, null, loop);
+            services.awaitAnswer(timeoutMillis);
+        }
+        return services;
+    }
+
+    /** Calls {@code service/method} with an empty request, and returns when the call has ended. */
+    public void call(String method, Messages messages) throws IOException {
+        call(method, Empty.getDefaultInstance(), messages);
+    }
+
+    /** Logs in first, and again when the token has expired. */
+    public void call(String method, MessageLite request, Messages messages) throws IOException {
+        if (token != null) {
+            try {
+                exchange(method, request, messages);
+                return;
+            } catch (CallException e) {
+                if (!UpstreamLogin.NO_GOOD_TOKEN.contains(e.error())) {
+                    throw e;
+                }
+            }
+        }
+        authenticate();
+        exchange(method, request, messages);
+    }
+
+    /** Calls a method that answers with one text. */
+    public String text(String method) throws IOException {
+        StringValue.Builder answer = StringValue.newBuilder();
+        call(method, answer::mergeFrom);
+        return answer.getValue();
+    }
+
+    private void authenticate() throws IOException {
+        User user = config.user();
+        token = null;
+        if (user == null) {
+            return;
+        }
+        try {
+            exchange(
+                    AuthGrpc.getAuthenticateMethod().getFullMethodName(),
+                    AuthenticateRequest.newBuilder()
+                            .setName(user.name())
+                            .setPassword(user.password())
+                            .build(),
+                    answer -> token = AuthenticateResponse.parseFrom(answer).getToken());
+        } catch (CallException e) {
+            if (e.error() != EtcdError.AUTH_NOT_ENABLED) {
+                throw e;
+            }
+        }
+    }
+
+    private void exchange(String method, MessageLite request, Messages messages) throws IOException {
+        long began = System.nanoTime();
+        Semaphore ready = new Semaphore(0);
+        UpstreamStream stream = new UpstreamStream(endpoints, ready::release);
+        stream.send(new Opening(
+                EtcdMethod.descriptor(method, MethodDescriptor.MethodType.UNKNOWN),
+                token,
+                false,
+                timeoutNanos,
+                request,
+                true));
+        try {
+            Status end;
+            do {
+                long left = timeoutNanos - (System.nanoTime() - began);
+                if (left <= 0 || !ready.tryAcquire(left, TimeUnit.NANOSECONDS)) {
+                    throw deadlineExceeded();
+                }
+                byte[] message = stream.poll();
+                if (message != null) {
+                    messages.message(message);
+                }
+                end = stream.end();
+            } while (end == null);
+            if (stream.isUnseen()) {
+                throw new IOException("cannot connect to " + endpoints.describeFailures());
+            }
+            if (!end.isOk()) {
+                throw System.nanoTime() - began >= timeoutNanos ? deadlineExceeded() : new CallException(end);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("interrupted");
+        } finally {
+            stream.close();
+        }
+    }
+
+    private IOException deadlineExceeded() {
+        return new IOException("context deadline exceeded after " + TimeUnit.NANOSECONDS.toMillis(timeoutNanos)
+                + " ms at " + endpoints.url(endpoints.current()));
+    }
+
+    @Override
+    public void close() {
+        if (services != null) {
+            services.close();
+        }
+        endpoints.close();
+        // The quiet period lets grpc-java finish closing its channels on this loop.
+        var unused = loop.shutdownGracefully(1, 5, TimeUnit.SECONDS);
+    }
+}

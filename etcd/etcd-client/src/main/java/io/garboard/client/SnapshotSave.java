@@ -1,0 +1,51 @@
+package io.garboard.client;
+
+import io.garboard.etcd.rpc.MaintenanceGrpc;
+import io.garboard.etcd.rpc.SnapshotResponse;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.EnumSet;
+import java.util.function.LongConsumer;
+
+/** Saves a member's state into a file, which has its name once it is whole and on disk. */
+public final class SnapshotSave {
+
+    private SnapshotSave() {}
+
+    /**
+     * Saves; a file of that name is replaced in the end.
+     *
+     * @param leftBytes hears how much is still to come
+     * @throws IOException if the member refuses, or the file cannot be written
+     */
+    public static void run(MemberClient member, Path file, LongConsumer leftBytes) throws IOException {
+        Path part = file.resolveSibling(file.getFileName() + ".part");
+        Files.deleteIfExists(part);
+        Files.createFile(part, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+        boolean done = false;
+        try {
+            try (OutputStream out = Files.newOutputStream(part)) {
+                member.call(MaintenanceGrpc.getSnapshotMethod().getFullMethodName(), encoded -> {
+                    SnapshotResponse piece = SnapshotResponse.parseFrom(encoded);
+                    piece.getBlob().writeTo(out);
+                    leftBytes.accept(piece.getRemainingBytes());
+                });
+            }
+            try (FileChannel written = FileChannel.open(part, EnumSet.of(StandardOpenOption.WRITE))) {
+                written.force(true);
+            }
+            Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
+            done = true;
+        } finally {
+            if (!done) {
+                Files.deleteIfExists(part);
+            }
+        }
+    }
+}

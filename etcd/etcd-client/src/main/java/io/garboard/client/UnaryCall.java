@@ -1,0 +1,76 @@
+package io.garboard.client;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.MessageLite;
+import io.garboard.client.UpstreamConnection.Opening;
+import io.garboard.core.error.EtcdError;
+import io.garboard.core.service.Answers;
+import io.garboard.core.service.RequestContext;
+import io.garboard.core.service.ResponseCallback;
+import io.grpc.Status;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/** The answer of a call that has one response, on its way to who waits for it. */
+final class UnaryCall<O extends MessageLite> implements UpstreamCall.Listener {
+
+    private final EtcdMethod<?, O> method;
+    private final ResponseCallback<O> callback;
+    private byte @Nullable [] answer;
+
+    UnaryCall(EtcdMethod<?, O> method, ResponseCallback<O> callback) {
+        this.method = method;
+        this.callback = callback;
+    }
+
+    /** How a call begins that is made in somebody's name. */
+    static Opening opening(EtcdMethod<?, ?> method, RequestContext context, MessageLite request, boolean last) {
+        return new Opening(
+                method.descriptor(),
+                context.credentials().token(),
+                context.isInternal(),
+                context.timeoutNanos(),
+                request,
+                last);
+    }
+
+    /** Makes a call on the proxy's own behalf. */
+    static <I extends MessageLite, O extends MessageLite> CompletableFuture<O> ask(
+            BiConsumer<Opening, UpstreamCall.Listener> target, EtcdMethod<I, O> method, I request, long timeoutMillis) {
+        Opening opening = new Opening(
+                method.descriptor(), null, true, TimeUnit.MILLISECONDS.toNanos(timeoutMillis), request, true);
+        return Answers.ask(callback -> target.accept(opening, new UnaryCall<>(method, callback)));
+    }
+
+    @Override
+    public void message(byte[] message) {
+        answer = message;
+    }
+
+    @Override
+    public void ended(Status status, boolean unseen) {
+        byte[] message = answer;
+        if (unseen) {
+            callback.fail(EtcdError.UNREACHABLE);
+        } else if (!status.isOk()) {
+            UpstreamFailure.of(status).tell(callback);
+        } else if (message == null) {
+            callback.fail(EtcdError.UPSTREAM_FAILED, "the upstream gave no answer");
+        } else {
+            succeed(message);
+        }
+    }
+
+    private void succeed(byte[] message) {
+        O response;
+        try {
+            response = method.parse(message);
+        } catch (InvalidProtocolBufferException e) {
+            callback.fail(EtcdError.UPSTREAM_FAILED, "the upstream's answer cannot be read");
+            return;
+        }
+        callback.succeed(response);
+    }
+}

@@ -1,0 +1,121 @@
+package io.garboard.client;
+
+import com.google.protobuf.MessageLite;
+import io.garboard.core.error.EtcdError;
+import io.garboard.core.error.EtcdError.GrpcCode;
+import io.garboard.core.service.RequestContext;
+import io.garboard.core.service.ResponseCallback;
+import org.jspecify.annotations.Nullable;
+
+/** Calls of one request and one response, made of the cluster that is in use. Any thread. */
+final class UpstreamCalls {
+
+    private final UpstreamSuccession clusters;
+
+    UpstreamCalls(UpstreamSuccession clusters) {
+        this.clusters = clusters;
+    }
+
+    /** Whether the caller is on a thread that serves connections: answers come on the same one. */
+    boolean isOnEventLoop() {
+        return clusters.inUse().isOnEventLoop();
+    }
+
+    /** Asks in the name of the one who asks here. */
+    <I extends MessageLite, O extends MessageLite> void call(
+            EtcdMethod<I, O> method, RequestContext context, I request, ResponseCallback<O> callback) {
+        if (clusters.mayChange()) {
+            new Attempt<>(method, context, request, callback).begin();
+        } else {
+            begin(clusters.inUse(), method, context, request, callback);
+        }
+    }
+
+    private static <I extends MessageLite, O extends MessageLite> void begin(
+            UpstreamEndpoints asked,
+            EtcdMethod<I, O> method,
+            RequestContext context,
+            I request,
+            ResponseCallback<O> callback) {
+        if (method.changes() && !context.tryPropose()) {
+            callback.fail(EtcdError.REQUEST_CANCELED);
+            return;
+        }
+        asked.call(UnaryCall.opening(method, context, request, true), new UnaryCall<>(method, callback), call -> {});
+    }
+
+    /**
+     * A call that may have to be made again, of another cluster: what was read may be old by the time it is here, and a
+     * cluster whose place is being taken refuses all changes.
+     */
+    private final class Attempt<I extends MessageLite, O extends MessageLite> implements ResponseCallback<O> {
+
+        private final EtcdMethod<I, O> method;
+        private final RequestContext context;
+        private final I request;
+        private final ResponseCallback<O> callback;
+        private UpstreamEndpoints asked = clusters.inUse();
+
+        Attempt(EtcdMethod<I, O> method, RequestContext context, I request, ResponseCallback<O> callback) {
+            this.method = method;
+            this.context = context;
+            this.request = request;
+            this.callback = callback;
+        }
+
+        void begin() {
+            asked = clusters.inUse();
+            if (method.changes() && !context.isInternal()) {
+                // A replaced cluster accepts writes again once its alarms are disarmed.
+                clusters.ifTrue(context, asked, this::send, this::again);
+            } else {
+                send();
+            }
+        }
+
+        private void send() {
+            UpstreamCalls.begin(asked, method, context, request, this);
+        }
+
+        private void again() {
+            if (context.isEnded()) {
+                callback.fail(EtcdError.REQUEST_CANCELED);
+            } else {
+                begin();
+            }
+        }
+
+        @Override
+        public void succeed(O response) {
+            if (method.kind() == EtcdMethod.Kind.READS) {
+                clusters.ifTrue(context, asked, () -> callback.succeed(response), this::again);
+            } else {
+                // A change that was made is in both.
+                callback.succeed(response);
+            }
+        }
+
+        @Override
+        public void fail(EtcdError error) {
+            fail(error, null);
+        }
+
+        @Override
+        public void fail(EtcdError error, @Nullable String text) {
+            Runnable tell = () -> {
+                if (text == null) {
+                    callback.fail(error);
+                } else {
+                    callback.fail(error, text);
+                }
+            };
+            if ((error == EtcdError.CORRUPT || error == EtcdError.NO_SPACE) && !context.isInternal()) {
+                clusters.ifAlarmed(context, asked, tell, this::again);
+            } else if (method.kind() == EtcdMethod.Kind.READS && error.code() != GrpcCode.UNAVAILABLE) {
+                clusters.ifTrue(context, asked, tell, this::again);
+            } else {
+                tell.run();
+            }
+        }
+    }
+}

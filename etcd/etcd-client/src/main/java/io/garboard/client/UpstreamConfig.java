@@ -1,0 +1,53 @@
+package io.garboard.client;
+
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Where the upstream is, and how it is spoken to.
+ *
+ * @param endpoints client URLs of its members; the first that works is asked
+ * @param tls what is shown to it, and who may sign its certificates; those of the system if nobody is named
+ * @param user in whose name it is asked what no client asks for, where authentication is on; null for nobody
+ * @param dialTimeout for name resolution, connecting and the handshakes at one endpoint
+ */
+public record UpstreamConfig(
+        List<ListenUrl> endpoints, ClientTls tls, @Nullable User user, Duration dialTimeout) {
+    public static final Duration DEFAULT_DIAL_TIMEOUT = Duration.ofSeconds(10);
+
+    public UpstreamConfig(List<ListenUrl> endpoints, ClientTls tls, @Nullable User user) {
+        this(endpoints, tls, user, DEFAULT_DIAL_TIMEOUT);
+    }
+
+    /** A user with the password. */
+    public record User(String name, String password) {
+
+        /** Reads {@code NAME:PASSWORD}, which no error repeats. */
+        public static User parse(String text) {
+            int colon = text.indexOf(':');
+            if (colon <= 0) {
+                throw new IllegalArgumentException("no user and password (expected: NAME:PASSWORD)");
+            }
+            return new User(text.substring(0, colon), text.substring(colon + 1));
+        }
+
+        @Override
+        public String toString() {
+            return name;
+        }
+    }
+
+    public UpstreamConfig {
+        endpoints = List.copyOf(endpoints);
+        if (endpoints.isEmpty()) {
+            throw new IllegalArgumentException("no endpoint (expected: one or more)");
+        }
+        for (ListenUrl endpoint : endpoints) {
+            if (endpoint.isHostMissing()) {
+                throw new IllegalArgumentException(
+                        "\"" + endpoint + "\" (expected: http://HOST:PORT, https://HOST:PORT or unix://PATH)");
+            }
+        }
+    }
+}

@@ -1,0 +1,48 @@
+package io.garboard.client;
+
+import io.garboard.core.error.EtcdError;
+import io.garboard.core.service.ResponseCallback;
+import io.grpc.Status;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * What the upstream answered in place of a response, for a client that is to get the same.
+ *
+ * @param error with the status code of the answer, and with its text if that is known here
+ * @param text the answer's
+ */
+record UpstreamFailure(EtcdError error, String text) {
+
+    private static final Map<String, EtcdError> BY_TEXT = new HashMap<>();
+    private static final Map<Integer, EtcdError> BY_CODE = new HashMap<>();
+
+    static {
+        for (EtcdError error : EtcdError.values()) {
+            BY_TEXT.putIfAbsent(error.text(), error);
+            BY_CODE.putIfAbsent(error.code().number(), error);
+        }
+        // Of a stream's end a client sees the error's own text. After "no leader", etcd's client does not begin it
+        // anew.
+        BY_CODE.put(EtcdError.STOPPED.code().number(), EtcdError.STOPPED);
+        BY_CODE.put(EtcdError.TOO_MANY_REQUESTS.code().number(), EtcdError.TOO_MANY_REQUESTS);
+    }
+
+    static UpstreamFailure of(Status status) {
+        String text = status.getDescription() == null ? "" : status.getDescription();
+        int code = status.getCode().value();
+        EtcdError known = BY_TEXT.get(text);
+        EtcdError error = known != null && known.code().number() == code
+                ? known
+                : BY_CODE.getOrDefault(code, EtcdError.UPSTREAM_FAILED);
+        return new UpstreamFailure(error, text);
+    }
+
+    void tell(ResponseCallback<?> callback) {
+        if (error.text().equals(text)) {
+            callback.fail(error);
+        } else {
+            callback.fail(error, text);
+        }
+    }
+}

@@ -1,0 +1,84 @@
+package io.garboard.client;
+
+import io.garboard.core.service.KvService;
+import io.garboard.core.service.RequestContext;
+import io.garboard.core.service.ResponseCallback;
+import io.garboard.etcd.rpc.CompactionRequest;
+import io.garboard.etcd.rpc.CompactionResponse;
+import io.garboard.etcd.rpc.DeleteRangeRequest;
+import io.garboard.etcd.rpc.KVGrpc;
+import io.garboard.etcd.rpc.PutRequest;
+import io.garboard.etcd.rpc.RangeRequest;
+import io.garboard.etcd.rpc.TxnRequest;
+import io.garboard.etcd.wire.DeleteRangeResponse;
+import io.garboard.etcd.wire.PutResponse;
+import io.garboard.etcd.wire.RangeResponse;
+import io.garboard.etcd.wire.TxnResponse;
+
+/** The upstream's KV service. Stored rows pass as they are, without being decoded. */
+final class UpstreamKv implements KvService {
+
+    private static final EtcdMethod<RangeRequest, RangeResponse> RANGE =
+            EtcdMethod.reads(KVGrpc.getRangeMethod(), RangeResponse.parser());
+    /** Of whatever the member knows that is asked. */
+    private static final EtcdMethod<RangeRequest, RangeResponse> SERIALIZABLE_RANGE =
+            EtcdMethod.local(KVGrpc.getRangeMethod(), RangeResponse.parser());
+
+    private static final EtcdMethod<PutRequest, PutResponse> PUT =
+            EtcdMethod.changes(KVGrpc.getPutMethod(), PutResponse.parser());
+    private static final EtcdMethod<DeleteRangeRequest, DeleteRangeResponse> DELETE_RANGE =
+            EtcdMethod.changes(KVGrpc.getDeleteRangeMethod(), DeleteRangeResponse.parser());
+    private static final EtcdMethod<TxnRequest, TxnResponse> TXN =
+            EtcdMethod.changes(KVGrpc.getTxnMethod(), TxnResponse.parser());
+    private static final EtcdMethod<TxnRequest, TxnResponse> READ_ONLY_TXN =
+            EtcdMethod.reads(KVGrpc.getTxnMethod(), TxnResponse.parser());
+    private static final EtcdMethod<CompactionRequest, CompactionResponse> COMPACT =
+            EtcdMethod.changes(KVGrpc.getCompactMethod(), CompactionResponse.parser());
+
+    private final UpstreamCalls calls;
+    private final GatheredReads gathered = new GatheredReads(this);
+
+    UpstreamKv(UpstreamCalls calls) {
+        this.calls = calls;
+    }
+
+    /** An answer is not asked for before there is room to keep it. */
+    @Override
+    public void range(RequestContext context, RangeRequest request, ResponseCallback<RangeResponse> callback) {
+        boolean isLong = !request.getRangeEnd().isEmpty() && !request.getCountOnly();
+        if (!context.room().isFree(isLong, () -> range(context, request, callback))) {
+            return;
+        }
+        if (GatheredReads.mayGather(request) && !context.isInternal() && calls.isOnEventLoop()) {
+            gathered.read(context, request, callback);
+        } else {
+            readAlone(context, request, callback);
+        }
+    }
+
+    void readAlone(RequestContext context, RangeRequest request, ResponseCallback<RangeResponse> callback) {
+        calls.call(request.getSerializable() ? SERIALIZABLE_RANGE : RANGE, context, request, callback);
+    }
+
+    @Override
+    public void put(RequestContext context, PutRequest request, ResponseCallback<PutResponse> callback) {
+        calls.call(PUT, context, request, callback);
+    }
+
+    @Override
+    public void deleteRange(
+            RequestContext context, DeleteRangeRequest request, ResponseCallback<DeleteRangeResponse> callback) {
+        calls.call(DELETE_RANGE, context, request, callback);
+    }
+
+    @Override
+    public void txn(RequestContext context, TxnRequest request, ResponseCallback<TxnResponse> callback) {
+        calls.call(KvService.isReadOnly(request) ? READ_ONLY_TXN : TXN, context, request, callback);
+    }
+
+    @Override
+    public void compact(
+            RequestContext context, CompactionRequest request, ResponseCallback<CompactionResponse> callback) {
+        calls.call(COMPACT, context, request, callback);
+    }
+}

@@ -1,0 +1,69 @@
+package io.garboard.client;
+
+import io.garboard.core.service.LeaseService;
+import io.garboard.core.service.RequestContext;
+import io.garboard.core.service.ResponseCallback;
+import io.garboard.etcd.rpc.LeaseGrantRequest;
+import io.garboard.etcd.rpc.LeaseGrantResponse;
+import io.garboard.etcd.rpc.LeaseGrpc;
+import io.garboard.etcd.rpc.LeaseKeepAliveRequest;
+import io.garboard.etcd.rpc.LeaseKeepAliveResponse;
+import io.garboard.etcd.rpc.LeaseLeasesRequest;
+import io.garboard.etcd.rpc.LeaseLeasesResponse;
+import io.garboard.etcd.rpc.LeaseRevokeRequest;
+import io.garboard.etcd.rpc.LeaseRevokeResponse;
+import io.garboard.etcd.rpc.LeaseTimeToLiveRequest;
+import io.garboard.etcd.rpc.LeaseTimeToLiveResponse;
+
+/** The upstream's Lease service. A renewal is a stream of one request: the upstream answers and ends it. */
+final class UpstreamLease implements LeaseService {
+
+    private static final EtcdMethod<LeaseGrantRequest, LeaseGrantResponse> GRANT =
+            EtcdMethod.changes(LeaseGrpc.getLeaseGrantMethod(), LeaseGrantResponse.parser());
+    private static final EtcdMethod<LeaseRevokeRequest, LeaseRevokeResponse> REVOKE =
+            EtcdMethod.changes(LeaseGrpc.getLeaseRevokeMethod(), LeaseRevokeResponse.parser());
+    private static final EtcdMethod<LeaseKeepAliveRequest, LeaseKeepAliveResponse> KEEP_ALIVE =
+            EtcdMethod.reads(LeaseGrpc.getLeaseKeepAliveMethod(), LeaseKeepAliveResponse.parser());
+    private static final EtcdMethod<LeaseTimeToLiveRequest, LeaseTimeToLiveResponse> TIME_TO_LIVE =
+            EtcdMethod.reads(LeaseGrpc.getLeaseTimeToLiveMethod(), LeaseTimeToLiveResponse.parser());
+    private static final EtcdMethod<LeaseLeasesRequest, LeaseLeasesResponse> LEASES =
+            EtcdMethod.reads(LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesResponse.parser());
+
+    private final UpstreamCalls calls;
+
+    UpstreamLease(UpstreamCalls calls) {
+        this.calls = calls;
+    }
+
+    @Override
+    public void grant(
+            RequestContext context, LeaseGrantRequest request, ResponseCallback<LeaseGrantResponse> callback) {
+        calls.call(GRANT, context, request, callback);
+    }
+
+    @Override
+    public void revoke(
+            RequestContext context, LeaseRevokeRequest request, ResponseCallback<LeaseRevokeResponse> callback) {
+        calls.call(REVOKE, context, request, callback);
+    }
+
+    @Override
+    public void keepAlive(
+            RequestContext context, LeaseKeepAliveRequest request, ResponseCallback<LeaseKeepAliveResponse> callback) {
+        calls.call(KEEP_ALIVE, context, request, callback);
+    }
+
+    @Override
+    public void timeToLive(
+            RequestContext context,
+            LeaseTimeToLiveRequest request,
+            ResponseCallback<LeaseTimeToLiveResponse> callback) {
+        calls.call(TIME_TO_LIVE, context, request, callback);
+    }
+
+    @Override
+    public void leases(
+            RequestContext context, LeaseLeasesRequest request, ResponseCallback<LeaseLeasesResponse> callback) {
+        calls.call(LEASES, context, request, callback);
+    }
+}

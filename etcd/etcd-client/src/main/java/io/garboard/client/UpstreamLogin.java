@@ -1,0 +1,152 @@
+package io.garboard.client;
+
+import io.garboard.client.UpstreamConfig.User;
+import io.garboard.client.UpstreamConnection.Opening;
+import io.garboard.core.error.EtcdError;
+import io.garboard.core.service.Answers.RefusedException;
+import io.garboard.etcd.rpc.AuthGrpc;
+import io.garboard.etcd.rpc.AuthenticateRequest;
+import io.garboard.etcd.rpc.AuthenticateResponse;
+import io.grpc.Status;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes the proxy's own calls in the name of a user, where authentication is on. A token is no longer good when its time is
+ * over, the etcd was restarted, or users have changed: then another one is asked for, and the call made again, which the
+ * etcd has refused before it looked at it. A member forgets the tokens that are shown to others alone, so whoever asks one
+ * member has a login of that member's. Any thread.
+ */
+final class UpstreamLogin {
+
+    private static final EtcdMethod<AuthenticateRequest, AuthenticateResponse> AUTHENTICATE =
+            EtcdMethod.local(AuthGrpc.getAuthenticateMethod(), AuthenticateResponse.parser());
+    private static final long ANSWER_MILLIS = 2_500;
+    static final Set<EtcdError> NO_GOOD_TOKEN =
+            EnumSet.of(EtcdError.USER_EMPTY, EtcdError.INVALID_AUTH_TOKEN, EtcdError.AUTH_OLD_REVISION);
+
+    /** Begins a call as it is. */
+    interface Target {
+        void call(Opening opening, UpstreamCall.Listener listener, Consumer<UpstreamCall> opened);
+    }
+
+    /** A call that needs another token, and who is told if there is none. */
+    private record Waiting(Runnable begin, UpstreamCall.Listener listener) {}
+
+    private final User user;
+    private final Target cluster;
+    private final List<Waiting> waiting = new ArrayList<>();
+
+    private volatile @Nullable String token;
+
+    UpstreamLogin(User user, Target cluster) {
+        this.user = user;
+        this.cluster = cluster;
+    }
+
+    /** Begins a call in the name of the user. */
+    void call(Opening opening, UpstreamCall.Listener listener, Consumer<UpstreamCall> opened) {
+        Runnable begin = () -> cluster.call(opening.by(token), listener, opened);
+        if (opening.last()) {
+            String shown = token;
+            cluster.call(opening.by(shown), new Attempt(shown, begin, listener), opened);
+        } else {
+            // A watch is refused in an answer, and its stream goes on.
+            renew(token, new Waiting(begin, listener));
+        }
+    }
+
+    /** Gets another token than this one, unless there is one already. */
+    private void renew(@Nullable String refused, Waiting call) {
+        boolean isRefused;
+        boolean isFirst;
+        synchronized (waiting) {
+            isRefused = Objects.equals(refused, token);
+            isFirst = isRefused && waiting.isEmpty();
+            if (isRefused) {
+                waiting.add(call);
+            }
+        }
+        if (isFirst) {
+            authenticate();
+        } else if (!isRefused) {
+            call.begin.run();
+        }
+    }
+
+    private void authenticate() {
+        AuthenticateRequest request = AuthenticateRequest.newBuilder()
+                .setName(user.name())
+                .setPassword(user.password())
+                .build();
+        var unused = UnaryCall.ask(
+                        (opening, listener) -> cluster.call(opening.by(null), listener, call -> {}),
+                        AUTHENTICATE,
+                        request,
+                        ANSWER_MILLIS)
+                .orTimeout(ANSWER_MILLIS, TimeUnit.MILLISECONDS)
+                .whenComplete(this::answered);
+    }
+
+    private List<Waiting> ready(@Nullable String next) {
+        synchronized (waiting) {
+            token = next;
+            List<Waiting> ready = List.copyOf(waiting);
+            waiting.clear();
+            return ready;
+        }
+    }
+
+    private void answered(@Nullable AuthenticateResponse response, @Nullable Throwable failure) {
+        if (response != null) {
+            ready(response.getToken()).forEach(call -> call.begin.run());
+        } else if (failure instanceof RefusedException refusal && refusal.error() == EtcdError.AUTH_NOT_ENABLED) {
+            ready(null).forEach(call -> call.begin.run());
+        } else {
+            Status status = failure instanceof RefusedException refusal
+                    ? Status.fromCodeValue(refusal.error().code().number()).withDescription(refusal.getMessage())
+                    : Status.UNAVAILABLE.withDescription("no answer to the login of " + user);
+            ready(null).forEach(call -> call.listener.ended(status, false));
+        }
+    }
+
+    /** A call that is made a second time if its token is not taken. */
+    private final class Attempt implements UpstreamCall.Listener {
+
+        private final @Nullable String shown;
+        private final Runnable again;
+        private final UpstreamCall.Listener listener;
+
+        Attempt(@Nullable String shown, Runnable again, UpstreamCall.Listener listener) {
+            this.shown = shown;
+            this.again = again;
+            this.listener = listener;
+        }
+
+        @Override
+        public void message(byte[] message) {
+            listener.message(message);
+        }
+
+        @Override
+        public boolean hasRoom() {
+            return listener.hasRoom();
+        }
+
+        @Override
+        public void ended(Status status, boolean unseen) {
+            if (!status.isOk()
+                    && NO_GOOD_TOKEN.contains(UpstreamFailure.of(status).error())) {
+                renew(shown, new Waiting(again, listener));
+            } else {
+                listener.ended(status, unseen);
+            }
+        }
+    }
+}

@@ -1,0 +1,64 @@
+package io.garboard.client;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.garboard.core.error.EtcdError;
+import io.garboard.core.service.RequestContext;
+import io.garboard.core.service.SnapshotStream;
+import io.garboard.etcd.rpc.MaintenanceGrpc;
+import io.garboard.etcd.rpc.SnapshotRequest;
+import io.garboard.etcd.rpc.SnapshotResponse;
+import io.grpc.Status;
+import org.jspecify.annotations.Nullable;
+
+/** The upstream's state on its way to one client. */
+final class UpstreamSnapshot implements SnapshotStream {
+
+    private static final EtcdMethod<SnapshotRequest, SnapshotResponse> SNAPSHOT =
+            EtcdMethod.local(MaintenanceGrpc.getSnapshotMethod(), SnapshotResponse.parser());
+
+    private final UpstreamStream stream;
+    private long revision;
+
+    UpstreamSnapshot(UpstreamEndpoints endpoints, RequestContext context, Runnable onReady) {
+        stream = new UpstreamStream(endpoints, onReady);
+        stream.send(UnaryCall.opening(SNAPSHOT, context, SnapshotRequest.getDefaultInstance(), true));
+    }
+
+    @Override
+    public @Nullable SnapshotResponse poll() {
+        byte[] message = stream.poll();
+        if (message == null) {
+            return null;
+        }
+        try {
+            SnapshotResponse piece = SNAPSHOT.parse(message);
+            revision = piece.getHeader().getRevision();
+            return piece;
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalStateException("the upstream sent a piece of a snapshot that cannot be read", e);
+        }
+    }
+
+    /** As far as the upstream says: etcd does not. */
+    @Override
+    public long revision() {
+        return revision;
+    }
+
+    @Override
+    public boolean isComplete() {
+        Status end = stream.end();
+        return end != null && end.isOk();
+    }
+
+    @Override
+    public @Nullable EtcdError failure() {
+        Status end = stream.end();
+        return end == null || end.isOk() ? null : UpstreamFailure.of(end).error();
+    }
+
+    @Override
+    public void close() {
+        stream.close();
+    }
+}

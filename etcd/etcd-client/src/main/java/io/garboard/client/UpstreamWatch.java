@@ -1,0 +1,99 @@
+package io.garboard.client;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.garboard.core.error.EtcdError;
+import io.garboard.core.service.RequestContext;
+import io.garboard.core.service.WatchService;
+import io.garboard.core.service.WatchStream;
+import io.garboard.etcd.rpc.WatchCancelRequest;
+import io.garboard.etcd.rpc.WatchCreateRequest;
+import io.garboard.etcd.rpc.WatchGrpc;
+import io.garboard.etcd.rpc.WatchProgressRequest;
+import io.garboard.etcd.rpc.WatchRequest;
+import io.garboard.etcd.wire.WatchResponse;
+import io.grpc.Status;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Each client's stream is one of the upstream's, so ids, order and progress are the upstream's own. When that breaks off, so
+ * does the client's, and the client goes on where it was, as it does when an etcd is restarted.
+ *
+ * <p>An etcd sends a thousand revisions to a watcher that lags in one message, however long that is. It is always asked for
+ * {@link Fragments}, so that no more than some of it has to be held here.
+ */
+final class UpstreamWatch implements WatchService {
+
+    private static final EtcdMethod<WatchRequest, WatchResponse> WATCH =
+            EtcdMethod.reads(WatchGrpc.getWatchMethod(), WatchResponse.parser());
+
+    private final UpstreamSuccession clusters;
+
+    UpstreamWatch(UpstreamSuccession clusters) {
+        this.clusters = clusters;
+    }
+
+    @Override
+    public WatchStream open(RequestContext context, Runnable onReady) {
+        return new Stream(context, onReady);
+    }
+
+    private final class Stream implements WatchStream {
+
+        private final RequestContext context;
+        private final UpstreamStream stream;
+        private final Fragments fragments = new Fragments();
+
+        Stream(RequestContext context, Runnable onReady) {
+            this.context = context;
+            this.stream = new UpstreamStream(clusters.inUse(), onReady);
+        }
+
+        @Override
+        public void create(WatchCreateRequest request) {
+            fragments.created(request);
+            send(WatchRequest.newBuilder().setCreateRequest(request.toBuilder().setFragment(true)));
+        }
+
+        @Override
+        public void cancel(long watchId) {
+            send(WatchRequest.newBuilder()
+                    .setCancelRequest(WatchCancelRequest.newBuilder().setWatchId(watchId)));
+        }
+
+        @Override
+        public void requestProgress() {
+            send(WatchRequest.newBuilder().setProgressRequest(WatchProgressRequest.getDefaultInstance()));
+        }
+
+        private void send(WatchRequest.Builder request) {
+            stream.send(UnaryCall.opening(WATCH, context, request.build(), false));
+        }
+
+        @Override
+        public @Nullable WatchResponse poll() {
+            WatchResponse next = null;
+            for (byte[] message = stream.poll(); message != null; message = next == null ? stream.poll() : null) {
+                try {
+                    next = fragments.next(WATCH.parse(message));
+                } catch (InvalidProtocolBufferException e) {
+                    throw new IllegalStateException("the upstream sent a watch response that cannot be read", e);
+                }
+            }
+            return next;
+        }
+
+        @Override
+        public @Nullable EtcdError ended() {
+            Status end = stream.end();
+            if (end == null) {
+                return null;
+            }
+            return end.isOk() ? EtcdError.STOPPED : UpstreamFailure.of(end).error();
+        }
+
+        @Override
+        public void close() {
+            stream.close();
+        }
+    }
+}

@@ -1,0 +1,128 @@
+package io.garboard.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.MessageLite;
+import io.garboard.client.UpstreamConfig.User;
+import io.garboard.client.UpstreamConnection.Opening;
+import io.garboard.core.error.EtcdError;
+import io.garboard.etcd.rpc.AuthenticateRequest;
+import io.garboard.etcd.rpc.AuthenticateResponse;
+import io.garboard.etcd.rpc.RangeRequest;
+import io.grpc.Status;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+
+/** The user of a proxy, in front of an etcd that takes the newest token alone. */
+class UpstreamLoginTest {
+
+    private final List<String> ends = new ArrayList<>();
+    /** Logins that wait for their answers. */
+    private final Queue<Runnable> logins = new ArrayDeque<>();
+
+    private final UpstreamLogin login = new UpstreamLogin(new User("root", "secret"), this::etcd);
+    private int tokens;
+    private String password = "secret";
+
+    /** Answers as an etcd with authentication on. */
+    private void etcd(Opening opening, UpstreamCall.Listener listener, Consumer<UpstreamCall> opened) {
+        assertThat(opening.own()).isFalse();
+        if (opening.request() instanceof AuthenticateRequest request) {
+            logins.add(() -> {
+                if (request.getPassword().equals(password)) {
+                    answer(
+                            listener,
+                            AuthenticateResponse.newBuilder()
+                                    .setToken("token-" + ++tokens)
+                                    .build());
+                } else {
+                    refuse(listener, EtcdError.AUTH_FAILED);
+                }
+            });
+        } else if (opening.token() == null) {
+            refuse(listener, EtcdError.USER_EMPTY);
+        } else if (!opening.token().equals("token-" + tokens)) {
+            refuse(listener, EtcdError.INVALID_AUTH_TOKEN);
+        } else {
+            answer(listener, opening.request());
+        }
+    }
+
+    private static void answer(UpstreamCall.Listener listener, MessageLite message) {
+        listener.message(message.toByteArray());
+        listener.ended(Status.OK, false);
+    }
+
+    private static void refuse(UpstreamCall.Listener listener, EtcdError error) {
+        listener.ended(Status.fromCodeValue(error.code().number()).withDescription(error.text()), false);
+    }
+
+    private void call(boolean last) {
+        Opening opening = new Opening(
+                UpstreamMonitor.STATUS.descriptor(),
+                null,
+                true,
+                Long.MAX_VALUE,
+                RangeRequest.getDefaultInstance(),
+                last);
+        login.call(
+                opening,
+                new UpstreamCall.Listener() {
+                    @Override
+                    public void message(byte[] message) {}
+
+                    @Override
+                    public void ended(Status status, boolean unseen) {
+                        ends.add(status.isOk() ? "" : String.valueOf(status.getDescription()));
+                    }
+                },
+                call -> {});
+    }
+
+    @Test
+    void callsThatAreRefusedAreMadeAgainWithOneNewToken() {
+        call(true);
+        call(true);
+        call(true);
+        assertThat(ends).isEmpty();
+        assertThat(logins).hasSize(1);
+        logins.remove().run();
+        assertThat(ends).containsExactly("", "", "");
+        // It was restarted, and knows no token any more.
+        tokens = 10;
+        call(true);
+        logins.remove().run();
+        assertThat(ends).containsExactly("", "", "", "");
+        call(true);
+        assertThat(ends).hasSize(5);
+        assertThat(logins).isEmpty();
+    }
+
+    /** A watch that is refused is told so in an answer, which nobody can tell from others here. */
+    @Test
+    void aStreamBeginsWithANewToken() {
+        call(false);
+        logins.remove().run();
+        tokens = 10;
+        call(false);
+        logins.remove().run();
+        assertThat(ends).containsExactly("", "");
+    }
+
+    @Test
+    void whoIsNotTakenIsToldWhy() {
+        password = "another one";
+        call(true);
+        call(false);
+        logins.remove().run();
+        assertThat(ends).containsExactly(EtcdError.AUTH_FAILED.text(), EtcdError.AUTH_FAILED.text());
+        password = "secret";
+        call(true);
+        logins.remove().run();
+        assertThat(ends).hasSize(3).last().isEqualTo("");
+    }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.garboard.client;
+
+import org.jspecify.annotations.NullMarked;
