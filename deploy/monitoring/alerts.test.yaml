@@ -14,7 +14,7 @@ tests:
           - exp_labels: {severity: critical, instance: m1}
             exp_annotations:
               summary: 'm1 takes no writes: most often the disk of its storage engine is full.'
-              runbook: operations.md#a-disk-that-is-full
+              runbook: monitoring.md#disk-full
   - name: GarboardLogDamaged
     interval: 1m
     input_series:
@@ -27,7 +27,7 @@ tests:
           - exp_labels: {severity: warning, instance: m1}
             exp_annotations:
               summary: 'The disk of m1 has damaged its write-ahead log. The log is mended; the disk should be replaced.'
-              runbook: operations.md#a-disk-that-loses-data
+              runbook: monitoring.md#disk-corruption
   - name: GarboardEngineDamaged
     interval: 1m
     input_series:
@@ -41,7 +41,7 @@ tests:
           - exp_labels: {severity: critical, instance: m1}
             exp_annotations:
               summary: 'The disk of m1 has damaged its storage engine.'
-              runbook: operations.md#a-disk-that-loses-data
+              runbook: monitoring.md#disk-corruption
   - name: GarboardSpaceRunsOut
     interval: 1m
     input_series:
@@ -55,7 +55,7 @@ tests:
           - exp_labels: {severity: warning, instance: m1}
             exp_annotations:
               summary: 'm1 uses 90% of its quota: at the quota, writes are refused.'
-              runbook: operations.md#space-quota-alarms
+              runbook: monitoring.md#quota-exceeded
   - name: GarboardReadsWait
     interval: 1m
     input_series:
@@ -68,7 +68,7 @@ tests:
           - exp_labels: {severity: warning, instance: m1}
             exp_annotations:
               summary: 'Reads on m1 wait long for the leader to confirm that it leads: look at the lines between members.'
-              runbook: operations.md#metrics
+              runbook: monitoring.md#slow-requests
   - name: GarboardAppliesSlowly
     interval: 1m
     input_series:
@@ -81,7 +81,7 @@ tests:
           - exp_labels: {severity: warning, instance: m1}
             exp_annotations:
               summary: 'm1 is slow to apply writes: large transactions, or a slow disk under the storage engine.'
-              runbook: operations.md#metrics
+              runbook: monitoring.md#slow-requests
   - name: GarboardWatchersLag
     interval: 1m
     input_series:
@@ -94,7 +94,7 @@ tests:
           - exp_labels: {severity: warning, instance: m1}
             exp_annotations:
               summary: 'Watchers of m1 do not keep up with what is written.'
-              runbook: operations.md#clients-that-take-too-much
+              runbook: monitoring.md#slow-or-overloading-clients
   - name: GarboardKeyServiceDown
     interval: 1m
     input_series:

@@ -11,47 +11,47 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.instance }} takes no writes: most often the disk of its storage engine is full.'
-          runbook: operations.md#a-disk-that-is-full
+          runbook: monitoring.md#disk-full
       - alert: GarboardLogDamaged
         expr: garboard_log_repaired == 1 or garboard_log_lacks_entries == 1
         labels: {severity: warning}
         annotations:
           summary: 'The disk of {{ $labels.instance }} has damaged its write-ahead log. The log is mended; the disk should be replaced.'
-          runbook: operations.md#a-disk-that-loses-data
+          runbook: monitoring.md#disk-corruption
       - alert: GarboardEngineDamaged
         expr: garboard_engine_damaged_rows > 0 or garboard_engine_replaced == 1
         labels: {severity: critical}
         annotations:
           summary: 'The disk of {{ $labels.instance }} has damaged its storage engine.'
-          runbook: operations.md#a-disk-that-loses-data
+          runbook: monitoring.md#disk-corruption
       - alert: GarboardSpaceRunsOut
         expr: etcd_mvcc_db_total_size_in_use_in_bytes / etcd_server_quota_backend_bytes > 0.8
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its quota: at the quota, writes are refused.'
-          runbook: operations.md#space-quota-alarms
+          runbook: monitoring.md#quota-exceeded
       - alert: GarboardReadsWait
         expr: increase(etcd_server_slow_read_indexes_total[5m]) > 5
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: 'Reads on {{ $labels.instance }} wait long for the leader to confirm that it leads: look at the lines between members.'
-          runbook: operations.md#metrics
+          runbook: monitoring.md#slow-requests
       - alert: GarboardAppliesSlowly
         expr: increase(etcd_server_slow_apply_total[5m]) > 5
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} is slow to apply writes: large transactions, or a slow disk under the storage engine.'
-          runbook: operations.md#metrics
+          runbook: monitoring.md#slow-requests
       - alert: GarboardWatchersLag
         expr: min_over_time(etcd_debugging_mvcc_slow_watcher_total[5m]) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: 'Watchers of {{ $labels.instance }} do not keep up with what is written.'
-          runbook: operations.md#clients-that-take-too-much
+          runbook: monitoring.md#slow-or-overloading-clients
       - alert: GarboardKeyServiceDown
         expr: garboard_encryption_key_service_up == 0
         for: 5m

@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The commands of one section of {@code docs/operations.md}, to be run as they are printed there. */
+/** The commands of one section of the manual, to be run as they are printed there. */
 public final class Runbook {
 
     private static final Pattern COMMAND = Pattern.compile("`(?:``\\s*)?((?:etcdctl|etcdutl|etcd|garboard) [^`]+)`");
@@ -29,7 +29,7 @@ public final class Runbook {
     private Runbook() {}
 
     static Runbook section(String title) throws IOException {
-        return section("operations.md", title);
+        return section("clustering.md", title);
     }
 
     /** A section of the disaster recovery page. */

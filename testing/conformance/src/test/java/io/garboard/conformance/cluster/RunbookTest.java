@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What {@code docs/operations.md} says about members that are lost, followed word by word. */
+/** What {@code docs/clustering.md} says about members that are lost, followed word by word. */
 @Tag("conformance")
 class RunbookTest {
 
@@ -334,7 +334,7 @@ class RunbookTest {
     }
 
     private static void grow(ClusterProcesses cluster) throws Exception {
-        Runbook runbook = Runbook.section("Grow");
+        Runbook runbook = Runbook.section("Add a member");
         Map<String, String> variables = Map.of("ALL", cluster.endpoints());
         ServerProcess newcomer = cluster.newcomer(cluster.member(2).kind(), cluster.running());
         String added = runbook.run(variables, Map.of("http://10.0.0.4:2380", newcomer.peerUrl()));
