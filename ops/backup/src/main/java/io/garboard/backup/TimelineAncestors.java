@@ -11,9 +11,10 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
-/** The timelines that a new timeline descends from, and the links that say so in the store. Immutable. */
+/** The timelines that a new timeline descends from, and the links that say so in the store. Thread-safe. */
 final class TimelineAncestors {
     /** For how long the previous writer of an unmarked history may go on: nothing fences it. */
     private static final Duration HANDOVER = Duration.ofMinutes(5);
@@ -24,6 +25,9 @@ final class TimelineAncestors {
 
     /** From the replicated lineage, newest first. */
     private final List<BackupTimeline> proven;
+
+    /** Timelines that were seen ahead of the member. They are another's, even after the member overtakes them. */
+    private final Set<String> foreign = ConcurrentHashMap.newKeySet();
 
     private TimelineAncestors(SavedMember member, String id, Instant started, List<BackupTimeline> proven) {
         this.member = member;
@@ -59,12 +63,15 @@ final class TimelineAncestors {
     private List<BackupTimeline> presumed(Catalog catalog) throws IOException, InterruptedException {
         long revision = member.revision();
         Instant created = member.created();
-        return catalog.of(member.clusterId()).heads().stream()
+        List<BackupFile> heads = catalog.of(member.clusterId()).heads().stream()
                 .map(BackupHistory::last)
+                .toList();
+        heads.stream().filter(last -> last.revision() > revision).forEach(last -> foreign.add(last.timeline()));
+        return heads.stream()
                 .filter(last -> !last.timeline().equals(id) && last.time().isBefore(started.plus(HANDOVER)))
                 .filter(last -> !catalog.ancestry(last.timeline()).includes(id))
                 .filter(last -> !last.isMarked()
-                        && last.revision() <= revision
+                        && !foreign.contains(last.timeline())
                         && !last.time().isBefore(created))
                 .map(last -> BackupTimeline.newBuilder()
                         .setId(last.timeline())

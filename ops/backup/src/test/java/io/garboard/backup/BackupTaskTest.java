@@ -227,6 +227,15 @@ class BackupTaskTest {
     }
 
     @Test
+    void anOldHistoryThatWasAheadIsKeptWhenOvertaken() throws Exception {
+        storeFormat2(30);
+        step(20);
+        now = now.plusSeconds(30);
+        step(40);
+        assertThat(Catalog.read(store).heads()).hasSize(2);
+    }
+
+    @Test
     void aRequestFailsWhileTheStoreIsDown() {
         store.down = true;
         CompletableFuture<BackupFile> request = task.fulls.request();
