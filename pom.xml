@@ -486,7 +486,7 @@
                 </requireMavenVersion>
                 <dependencyConvergence/>
                 <banDuplicatePomDependencyVersions/>
-                <!-- Versions with known holes: see "Known holes" in docs/dependencies.md. -->
+                <!-- Versions with known vulnerabilities: see "Known vulnerabilities" in docs/dependencies.md. -->
                 <bannedDependencies>
                   <excludes>
                     <exclude>io.netty:netty-*:(,4.2.18.Final)</exclude>

@@ -3,6 +3,7 @@ package io.garboard.proxy;
 import com.linecorp.armeria.client.ClientFactory;
 import com.linecorp.armeria.client.grpc.GrpcClients;
 import io.garboard.client.ListenUrl;
+import io.garboard.client.Transport;
 import io.garboard.client.UpstreamConfig;
 import io.garboard.client.UpstreamMember;
 import io.garboard.proxy.metrics.MetricsRegistry;
@@ -30,7 +31,7 @@ final class UpstreamChain implements AutoCloseable {
 
     private UpstreamChain(@Nullable UpstreamConfig successor, RunningProxy... members) throws Exception {
         EventLoops loops = new EventLoops(1, "chain");
-        upstream = new UpstreamMember(cluster(members), successor, loops.group());
+        upstream = new UpstreamMember(cluster(members), successor, loops.group(), Transport.DIRECT);
         upstream.awaitAnswer(60_000);
         ProxyConfig config = ProxyConfig.builder(RunningProxy.VERSIONS)
                 .clientUrls(List.of(ListenUrl.parse("http://127.0.0.1:0")))

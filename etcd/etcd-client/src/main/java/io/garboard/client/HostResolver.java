@@ -33,7 +33,7 @@ final class HostResolver extends NameResolver.Factory {
         return new NameResolver() {
             @Override
             public String getServiceAuthority() {
-                return (url.host().contains(":") ? "[" + url.host() + "]" : url.host()) + ":" + url.port();
+                return url.authority();
             }
 
             @Override

@@ -149,6 +149,11 @@ public record ListenUrl(Scheme scheme, String host, int port, String path) {
         if (scheme.isUnix()) {
             return scheme + "://" + path;
         }
-        return scheme + "://" + (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;
+        return scheme + "://" + authority();
+    }
+
+    /** {@code HOST:PORT}, with an IPv6 address in brackets. */
+    public String authority() {
+        return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + port;
     }
 }

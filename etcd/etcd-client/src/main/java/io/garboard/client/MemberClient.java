@@ -43,7 +43,7 @@ public final class MemberClient implements AutoCloseable {
         this.config = config;
         this.timeoutNanos = timeout.isZero() ? Long.MAX_VALUE : timeout.toNanos();
         try {
-            this.endpoints = new UpstreamEndpoints(config, loop);
+            this.endpoints = new UpstreamEndpoints(config, loop, Transport.GRPC_JAVA);
         } catch (IOException e) {
             var unused = loop.shutdownGracefully(0, 0, TimeUnit.SECONDS);
             throw e;
@@ -82,7 +82,7 @@ public final class MemberClient implements AutoCloseable {
      */
     public UpstreamMember services(long timeoutMillis) throws IOException, InterruptedException {
         if (services == null) {
-            services = new UpstreamMember(config, null, loop);
+            services = new UpstreamMember(config, null, loop, Transport.GRPC_JAVA);
             services.awaitAnswer(timeoutMillis);
         }
         return services;

@@ -1,19 +1,10 @@
 package io.garboard.client;
 
 import com.google.protobuf.MessageLite;
-import io.garboard.client.UpstreamConnection.Opening;
-import io.grpc.Attributes;
-import io.grpc.CallOptions;
-import io.grpc.Channel;
-import io.grpc.ClientCall;
-import io.grpc.ClientStreamTracer;
-import io.grpc.Metadata;
 import io.grpc.Status;
-import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /** One gRPC call. Confined to its connection's event loop, but for {@link #execute}. */
-final class UpstreamCall extends ClientCall.Listener<byte[]> {
+interface UpstreamCall {
     /** Takes what comes of a call: on the event loop, and nothing after {@link #ended}. */
     interface Listener {
         /** A message, whose bytes are the listener's own from now on. */
@@ -32,135 +23,14 @@ final class UpstreamCall extends ClientCall.Listener<byte[]> {
         void ended(Status status, boolean unseen);
     }
 
-    private static final Metadata.Key<String> TOKEN = Metadata.Key.of("token", Metadata.ASCII_STRING_MARSHALLER);
-    private static final Metadata.Key<String> TIMEOUT =
-            Metadata.Key.of("grpc-timeout", Metadata.ASCII_STRING_MARSHALLER);
-    private static final long TIMEOUT_MILLIS_MAX = 99_999_999;
-
-    private final UpstreamConnection connection;
-    private final Opening opening;
-    private final UpstreamCall.Listener listener;
-    private final ClientCall<MessageLite, byte[]> call;
-    private @Nullable Consumer<UpstreamCall> opened;
-    private volatile boolean sent;
-    private volatile boolean answered;
-    private boolean paused;
-    private boolean ended;
-
-    UpstreamCall(
-            UpstreamConnection connection,
-            Channel channel,
-            Opening opening,
-            UpstreamCall.Listener listener,
-            Consumer<UpstreamCall> opened) {
-        this.connection = connection;
-        this.opening = opening;
-        this.listener = listener;
-        this.opened = opened;
-        this.call = channel.newCall(opening.method(), CallOptions.DEFAULT.withStreamTracerFactory(new Attempts()));
-    }
-
-    void start() {
-        Metadata headers = new Metadata();
-        if (opening.token() != null) {
-            headers.put(TOKEN, opening.token());
-        }
-        if (opening.timeoutNanos() < Long.MAX_VALUE) {
-            // Only tells the server. Callers have timers of their own, which end a call with etcd's error.
-            headers.put(TIMEOUT, Math.min(TIMEOUT_MILLIS_MAX, opening.timeoutNanos() / 1_000_000 + 1) + "m");
-        }
-        call.start(this, headers);
-        call.request(1);
-        send(opening.request());
-        if (opening.last() && !ended) {
-            call.halfClose();
-        }
-    }
-
     /** On the event loop, at once if this is it. Any thread. */
-    void execute(Runnable task) {
-        connection.execute(task);
-    }
+    void execute(Runnable task);
 
-    void send(MessageLite request) {
-        if (!ended) {
-            call.sendMessage(request);
-        }
-    }
+    void send(MessageLite request);
 
     /** Nobody waits for it any more: the listener hears nothing of it either. Idempotent. */
-    void cancel() {
-        if (!ended) {
-            ended = true;
-            call.cancel("canceled by the caller", null);
-        }
-    }
-
-    /** Gives it up, and has the listener hear why. */
-    void fail(Status status) {
-        if (!ended) {
-            cancel();
-            listener.ended(status, false);
-        }
-    }
+    void cancel();
 
     /** The listener has room again. */
-    void roomAgain() {
-        if (!ended && paused && listener.hasRoom()) {
-            paused = false;
-            call.request(1);
-        }
-    }
-
-    boolean hasOneRequest() {
-        return opening.last();
-    }
-
-    @Override
-    public void onReady() {
-        Consumer<UpstreamCall> first = opened;
-        opened = null;
-        if (first != null && !ended) {
-            first.accept(this);
-        }
-    }
-
-    @Override
-    public void onMessage(byte[] message) {
-        // grpc-java does not signal readiness for calls with one request.
-        onReady();
-        if (!ended) {
-            listener.message(message);
-            paused = !opening.method().getType().serverSendsOneMessage();
-            roomAgain();
-        }
-    }
-
-    @Override
-    public void onClose(Status status, Metadata trailers) {
-        connection.forget(this);
-        if (!ended) {
-            ended = true;
-            listener.ended(answered ? status : connection.lost(status), !sent);
-        }
-    }
-
-    /** grpc-java makes a further attempt only if the server has not processed the previous one. */
-    private final class Attempts extends ClientStreamTracer.Factory {
-        @Override
-        public ClientStreamTracer newClientStreamTracer(ClientStreamTracer.StreamInfo info, Metadata headers) {
-            sent = false;
-            return new ClientStreamTracer() {
-                @Override
-                public void streamCreated(Attributes transport, Metadata sentHeaders) {
-                    sent = true;
-                }
-
-                @Override
-                public void inboundTrailers(Metadata trailers) {
-                    answered = true;
-                }
-            };
-        }
-    }
+    void roomAgain();
 }

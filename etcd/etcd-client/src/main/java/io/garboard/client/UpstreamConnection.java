@@ -1,30 +1,7 @@
 package io.garboard.client;
 
 import com.google.protobuf.MessageLite;
-import io.grpc.ConnectivityState;
-import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
-import io.grpc.Status;
-import io.grpc.netty.NettyChannelBuilder;
-import io.netty.buffer.ByteBufAllocator;
-import io.netty.channel.Channel;
-import io.netty.channel.ChannelOption;
-import io.netty.channel.EventLoop;
-import io.netty.channel.IoEventLoop;
-import io.netty.channel.epoll.EpollDomainSocketChannel;
-import io.netty.channel.epoll.EpollIoHandler;
-import io.netty.channel.epoll.EpollSocketChannel;
-import io.netty.channel.socket.nio.NioDomainSocketChannel;
-import io.netty.channel.socket.nio.NioSocketChannel;
-import io.netty.channel.unix.DomainSocketAddress;
-import io.netty.handler.codec.http2.Http2ConnectionHandler;
-import java.io.IOException;
-import java.net.SocketAddress;
-import java.net.UnixDomainSocketAddress;
-import java.util.HashSet;
-import java.util.List;
-import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -32,16 +9,16 @@ import org.jspecify.annotations.Nullable;
  * One connection to one member, and the calls on it. It is never reconnected: {@link UpstreamEndpoints} makes a new one,
  * with no backoff and with current addresses and certificates. Confined to its event loop.
  */
-final class UpstreamConnection {
-    private static final int CONNECT_MILLIS = 3_000;
+interface UpstreamConnection {
+    int CONNECT_MILLIS = 3_000;
 
     /** Bounds the responses that one slow reader leaves in memory. */
-    private static final int STREAM_WINDOW_BYTES = 1 << 20;
+    int STREAM_WINDOW_BYTES = 1 << 20;
 
     /** Time for open calls after a GOAWAY: watches never end by themselves. */
-    private static final long DRAIN_SECONDS = 10;
+    long DRAIN_SECONDS = 10;
 
-    private static final int HEADERS_BYTES_MAX = 64 << 10;
+    int HEADERS_BYTES_MAX = 64 << 10;
 
     /**
      * What a call begins with.
@@ -58,129 +35,28 @@ final class UpstreamConnection {
             long timeoutNanos,
             MessageLite request,
             boolean last) {
+        /** The value of {@code grpc-timeout}, which has at most eight digits. */
+        String timeoutHeader() {
+            return Math.min(99_999_999, timeoutNanos / 1_000_000 + 1) + "m";
+        }
+
         /** The same in the name of this token's user. */
         Opening by(@Nullable String token) {
             return new Opening(method, token, false, timeoutNanos, request, last);
         }
     }
 
-    private final EventLoop loop;
-    private final ManagedChannel channel;
-    private final Set<UpstreamCall> calls = new HashSet<>();
-    private volatile @Nullable Channel socket;
-    private boolean ready;
-    private @Nullable String closeReason;
+    boolean isUsable();
 
-    @SuppressWarnings("deprecation") // the alternative is a registry for the whole process
-    UpstreamConnection(EventLoop loop, ListenUrl url, UpstreamConfig config) throws IOException {
-        this.loop = loop;
-        boolean epoll = loop instanceof IoEventLoop io && io.isIoType(EpollIoHandler.class);
-        NettyChannelBuilder builder;
-        if (url.scheme().isUnix()) {
-            SocketAddress path = epoll ? new DomainSocketAddress(url.path()) : UnixDomainSocketAddress.of(url.path());
-            builder = NettyChannelBuilder.forAddress(path)
-                    .overrideAuthority("localhost")
-                    .withOption(ChannelOption.SO_KEEPALIVE, null)
-                    .channelFactory(
-                            () -> socket = epoll ? new EpollDomainSocketChannel() : new NioDomainSocketChannel(),
-                            path.getClass());
-        } else {
-            builder = NettyChannelBuilder.forTarget("dns:///member")
-                    .nameResolverFactory(new HostResolver(url))
-                    .channelFactory(() -> socket = epoll ? new EpollSocketChannel() : new NioSocketChannel());
-        }
-        if (url.scheme().isTls()) {
-            builder.sslContext(config.tls().newContext(url.serverName()));
-        } else {
-            builder.usePlaintext();
-        }
-        channel = builder.eventLoopGroup(loop)
-                .executor(this::execute)
-                .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)
-                .withOption(ChannelOption.ALLOCATOR, ByteBufAllocator.DEFAULT)
-                .flowControlWindow(STREAM_WINDOW_BYTES)
-                .maxInboundMessageSize(Integer.MAX_VALUE)
-                .maxInboundMetadataSize(HEADERS_BYTES_MAX)
-                .userAgent("garboard-proxy")
-                .build();
-        watch(ConnectivityState.IDLE);
-        long dialMillis = config.dialTimeout().toMillis();
-        var unused = loop.schedule(
-                () -> {
-                    if (!ready) {
-                        close("no handshake within " + dialMillis + " ms");
-                    }
-                },
-                dialMillis,
-                TimeUnit.MILLISECONDS);
-    }
+    /** Whether the server's stream limit is reached. A further call would wait behind watches that never end. */
+    boolean isFull();
 
-    private void watch(ConnectivityState last) {
-        channel.notifyWhenStateChanged(last, () -> {
-            ConnectivityState state = channel.getState(false);
-            if (!ready && (state == ConnectivityState.CONNECTING || state == ConnectivityState.READY)) {
-                ready = state == ConnectivityState.READY;
-                watch(state);
-            } else if (isUsable()) {
-                channel.shutdown();
-                var unused =
-                        loop.schedule(() -> close("the server closed the connection"), DRAIN_SECONDS, TimeUnit.SECONDS);
-            }
-        });
-    }
-
-    boolean isUsable() {
-        return !channel.isShutdown();
-    }
-
-    /** Whether the server's stream limit is reached. grpc-java would queue a call behind watches that never end. */
-    boolean isFull() {
-        Channel current = socket;
-        Http2ConnectionHandler http2 =
-                current == null ? null : current.pipeline().get(Http2ConnectionHandler.class);
-        return http2 != null && calls.size() >= http2.connection().local().maxActiveStreams();
-    }
-
-    /** @param opened gets the call once the request is on its way, before any response */
-    void call(Opening opening, UpstreamCall.Listener listener, Consumer<UpstreamCall> opened) {
-        UpstreamCall call = new UpstreamCall(this, channel, opening, listener, opened);
-        calls.add(call);
-        call.start();
-    }
-
-    /** At once if this is the event loop. Any thread. */
-    void execute(Runnable task) {
-        if (loop.inEventLoop()) {
-            task.run();
-        } else {
-            loop.execute(task);
-        }
-    }
-
-    void forget(UpstreamCall call) {
-        calls.remove(call);
-    }
+    /** Starts a call. {@code opened} gets it once the request is on its way, before any response */
+    void call(Opening opening, UpstreamCall.Listener listener, Consumer<UpstreamCall> opened);
 
     /** Ends the calls that further requests may come for. */
-    void endStreams(String why) {
-        for (UpstreamCall call : List.copyOf(calls)) {
-            if (!call.hasOneRequest()) {
-                call.fail(Status.UNAVAILABLE.withDescription(why));
-            }
-        }
-    }
-
-    /** Any transport failure is UNAVAILABLE, which etcd's clients retry. */
-    Status lost(Status failure) {
-        return Status.UNAVAILABLE.withDescription(
-                closeReason != null ? closeReason : ConnectionErrors.describe(failure));
-    }
+    void endStreams(String why);
 
     /** Idempotent. */
-    void close(String why) {
-        if (closeReason == null) {
-            closeReason = why;
-        }
-        channel.shutdownNow();
-    }
+    void close(String why);
 }

@@ -29,6 +29,7 @@ final class UpstreamEndpoints {
 
     private final List<ListenUrl> urls;
     private final UpstreamConfig config;
+    private final Transport transport;
     private final List<Lane> lanes = new ArrayList<>();
     private final Map<ListenUrl, String> failures = new ConcurrentHashMap<>();
     private final AtomicInteger nextLane = new AtomicInteger();
@@ -41,7 +42,7 @@ final class UpstreamEndpoints {
     private volatile @Nullable String streamsEnd;
 
     /** @throws IOException if a TLS file cannot be used */
-    UpstreamEndpoints(UpstreamConfig config, EventLoopGroup loops) throws IOException {
+    UpstreamEndpoints(UpstreamConfig config, EventLoopGroup loops, Transport transport) throws IOException {
         if (config.endpoints().stream().anyMatch(url -> url.scheme().isTls())) {
             var unused = config.tls().newContext("");
         }
@@ -54,6 +55,7 @@ final class UpstreamEndpoints {
                     user, (opening, listener, opened) -> beginAt(endpoint, opening, listener, opened)));
         }
         this.config = config;
+        this.transport = transport;
         for (EventExecutor loop : loops) {
             lanes.add(new Lane((EventLoop) loop));
         }
@@ -211,7 +213,7 @@ final class UpstreamEndpoints {
                     return one;
                 }
             }
-            UpstreamConnection made = new UpstreamConnection(loop, urls.get(endpoint), config);
+            UpstreamConnection made = transport.connect(loop, urls.get(endpoint), config);
             all.add(made);
             return made;
         }

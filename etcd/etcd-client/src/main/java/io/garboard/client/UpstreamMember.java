@@ -44,10 +44,11 @@ public final class UpstreamMember implements Member, AutoCloseable {
      * @param loops of the proxy that this is served by
      * @throws IOException if a certificate cannot be read; the message names the file
      */
-    public UpstreamMember(UpstreamConfig config, @Nullable UpstreamConfig successor, EventLoopGroup loops)
+    public UpstreamMember(
+            UpstreamConfig config, @Nullable UpstreamConfig successor, EventLoopGroup loops, Transport transport)
             throws IOException {
         this.clusters = new UpstreamSuccession(
-                endpoints(config, loops), successor == null ? null : endpoints(successor, loops));
+                endpoints(config, loops, transport), successor == null ? null : endpoints(successor, loops, transport));
         UpstreamCalls calls = new UpstreamCalls(clusters);
         this.monitor = new UpstreamMonitor(clusters);
         this.kv = new UpstreamKv(calls);
@@ -58,8 +59,9 @@ public final class UpstreamMember implements Member, AutoCloseable {
         this.auth = new UpstreamAuth(calls);
     }
 
-    private UpstreamEndpoints endpoints(UpstreamConfig config, EventLoopGroup loops) throws IOException {
-        UpstreamEndpoints endpoints = new UpstreamEndpoints(config, loops);
+    private UpstreamEndpoints endpoints(UpstreamConfig config, EventLoopGroup loops, Transport transport)
+            throws IOException {
+        UpstreamEndpoints endpoints = new UpstreamEndpoints(config, loops, transport);
         both.add(endpoints);
         return endpoints;
     }

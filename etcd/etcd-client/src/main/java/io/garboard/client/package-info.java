@@ -1,6 +1,6 @@
 /**
- * An etcd cluster, or any that serves its API, in the place of the member: the second implementation of {@code
- * core.service}. Each event loop has connections of its own, so a request that comes in on one goes out on the same.
+ * The etcd client. {@code UpstreamMember} implements {@code core.service} with a remote cluster; {@code MemberClient} is
+ * its blocking form for commands. Each event loop has its own connections, so a proxied request stays on one thread.
  */
 @NullMarked
 package io.garboard.client;

@@ -1,6 +1,7 @@
 package io.garboard.server.wiring;
 
 import io.garboard.client.ListenUrl;
+import io.garboard.client.Transport;
 import io.garboard.client.UpstreamMember;
 import io.garboard.core.service.Member;
 import io.garboard.encryption.config.EncryptionConfig;
@@ -47,8 +48,8 @@ public final class UpstreamAssembly implements ProxyProcess.Assembly {
         Parts parts = new Parts();
         try {
             EventLoops loops = EventLoops.ofProxy();
-            UpstreamMember upstream =
-                    parts.add(new UpstreamMember(config.upstream(), config.successor(), loops.group()));
+            UpstreamMember upstream = parts.add(
+                    new UpstreamMember(config.upstream(), config.successor(), loops.group(), Transport.DIRECT));
             LOG.info("waiting for the upstream: {}", config.upstream().endpoints());
             upstream.awaitAnswer(Long.MAX_VALUE);
             LOG.info("the upstream is etcd {}", upstream.version());

@@ -72,6 +72,47 @@ class ModuleArrowsTest {
                             .and(resideOutsideOfPackages("io.garboard.core.service..", "io.garboard.core.error.."))
                             .and(not(belongToAnyOf(AnswerBuffer.class)))));
 
+    @ArchTest
+    static final ArchRule theClientKnowsTheCoreByItsPorts = noClasses()
+            .that()
+            .resideInAPackage(CLIENT)
+            .should()
+            .dependOnClassesThat(resideInAnyPackage(
+                            SPI,
+                            BACKENDS,
+                            ENCRYPTION,
+                            BACKUP,
+                            CONSOLE,
+                            MIGRATION,
+                            PROXY,
+                            SERVER,
+                            "com.linecorp.armeria..")
+                    .or(resideInAPackage(CORE)
+                            .and(resideOutsideOfPackages("io.garboard.core.service..", "io.garboard.core.error.."))));
+
+    @ArchTest
+    static final ArchRule onlyProxyMigrationAndServerUseTheClient = noClasses()
+            .that()
+            .resideOutsideOfPackages(CLIENT, PROXY, MIGRATION, SERVER)
+            .should()
+            .dependOnClassesThat()
+            .resideInAPackage(CLIENT);
+
+    @ArchTest
+    static final ArchRule sharedEncryptionKnowsNoStorageAndNoProxy = noClasses()
+            .that()
+            .resideInAPackage(SHARED_ENCRYPTION)
+            .should()
+            .dependOnClassesThat()
+            .resideInAnyPackage(
+                    STORAGE_SPI,
+                    BACKENDS,
+                    PROXY,
+                    SERVER,
+                    "io.garboard.core.member..",
+                    "io.garboard.core.node..",
+                    "io.garboard.core.storage..");
+
     /** And key services by their SPI and their configuration; keyrings through one class that needs no key. */
     @ArchTest
     static final ArchRule backupsKnowTheCoreByItsPorts = noClasses()

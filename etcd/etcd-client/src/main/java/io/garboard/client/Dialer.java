@@ -1,0 +1,64 @@
+package io.garboard.client;
+
+import io.netty.bootstrap.Bootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoop;
+import io.netty.channel.epoll.EpollSocketChannel;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import io.netty.util.concurrent.Future;
+import io.netty.util.concurrent.Promise;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.util.Iterator;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+
+/** Opens TCP connections: asks the system's resolver off the event loop, then tries each address in turn. */
+final class Dialer {
+    private static final Executor LOOKUPS =
+            Executors.newCachedThreadPool(new DefaultThreadFactory("garboard-resolver", true));
+
+    private Dialer() {}
+
+    static Future<Channel> dial(EventLoop loop, ListenUrl url) {
+        Promise<Channel> result = loop.newPromise();
+        LOOKUPS.execute(() -> {
+            try {
+                Iterator<InetAddress> addresses =
+                        List.of(InetAddress.getAllByName(url.host())).iterator();
+                loop.execute(() -> connect(loop, addresses, url.port(), result));
+            } catch (UnknownHostException e) {
+                result.setFailure(new UnknownHostException("no such host: " + url.host()));
+            } catch (RejectedExecutionException e) {
+                // The loop has ended, and with it whoever waited.
+            }
+        });
+        return result;
+    }
+
+    private static void connect(EventLoop loop, Iterator<InetAddress> addresses, int port, Promise<Channel> result) {
+        ChannelFuture connecting = new Bootstrap()
+                .group(loop)
+                .channel(Transport.isEpoll(loop) ? EpollSocketChannel.class : NioSocketChannel.class)
+                .option(ChannelOption.TCP_NODELAY, true)
+                .option(ChannelOption.SO_KEEPALIVE, true)
+                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, UpstreamConnection.CONNECT_MILLIS)
+                .handler(new ChannelInboundHandlerAdapter())
+                .connect(addresses.next(), port);
+        connecting.addListener(done -> {
+            if (done.isSuccess()) {
+                result.setSuccess(connecting.channel());
+            } else if (addresses.hasNext()) {
+                connect(loop, addresses, port, result);
+            } else {
+                result.setFailure(done.cause());
+            }
+        });
+    }
+}

@@ -1,0 +1,203 @@
+package io.garboard.client;
+
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.MessageLite;
+import io.grpc.Status;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.handler.codec.http2.Http2Headers;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One gRPC call to the upstream. Confined to its connection's event loop, but for {@link #execute}.
+ *
+ * <p>Source: gRPC over HTTP/2, "Responses".
+ */
+final class DirectCall implements UpstreamCall {
+
+    private static final int FRAME_HEADER_BYTES = 5;
+    private static final String STATUS = "grpc-status";
+    private static final String MESSAGE = "grpc-message";
+
+    private final DirectConnection connection;
+    private final int stream;
+    private final boolean hasOneRequest;
+    private final Listener listener;
+    private final byte[] frameHeader = new byte[FRAME_HEADER_BYTES];
+    private int frameHeaderBytes;
+    private byte @Nullable [] message;
+    private int messageBytes;
+    /** Arrived, and not yet given back to the sender's window. */
+    private int owedBytes;
+
+    private boolean ended;
+
+    /** @param hasOneRequest whether no further one may follow */
+    DirectCall(DirectConnection connection, int stream, boolean hasOneRequest, Listener listener) {
+        this.connection = connection;
+        this.stream = stream;
+        this.hasOneRequest = hasOneRequest;
+        this.listener = listener;
+    }
+
+    /** In its frame: 1 byte that says that it is not compressed, 4 bytes of length (big endian), the message. */
+    static ByteBuf frame(MessageLite message, ByteBufAllocator allocator) {
+        int size = message.getSerializedSize();
+        ByteBuf frame = allocator.buffer(FRAME_HEADER_BYTES + size);
+        frame.writeByte(0).writeInt(size);
+        try {
+            CodedOutputStream out = CodedOutputStream.newInstance(frame.nioBuffer(FRAME_HEADER_BYTES, size));
+            message.writeTo(out);
+            out.flush();
+        } catch (IOException e) {
+            throw new UncheckedIOException("writing to memory cannot fail", e);
+        }
+        return frame.writerIndex(FRAME_HEADER_BYTES + size);
+    }
+
+    @Override
+    public void execute(Runnable task) {
+        connection.execute(task);
+    }
+
+    @Override
+    public void send(MessageLite request) {
+        if (!ended) {
+            connection.send(stream, frame(request, connection.allocator()), false);
+        }
+    }
+
+    @Override
+    public void cancel() {
+        if (!ended) {
+            ended = true;
+            connection.cancel(stream);
+        }
+    }
+
+    @Override
+    public void roomAgain() {
+        if (!ended && owedBytes > 0 && listener.hasRoom()) {
+            int bytes = owedBytes;
+            owedBytes = 0;
+            connection.giveBack(stream, bytes);
+        }
+    }
+
+    // ---- what the connection tells ----
+
+    /** Returns how many bytes the sender may send in place of what has come so far. */
+    int data(ByteBuf data) {
+        int bytes = data.readableBytes();
+        while (data.isReadable() && !ended) {
+            read(data);
+        }
+        owedBytes += bytes;
+        if (!ended && !listener.hasRoom()) {
+            return 0;
+        }
+        // All that is owed, and not this piece alone: the listener does not speak up again for what it had no room for.
+        int given = owedBytes;
+        owedBytes = 0;
+        return given;
+    }
+
+    private void read(ByteBuf data) {
+        byte[] current = message;
+        if (current == null) {
+            int taken = Math.min(data.readableBytes(), FRAME_HEADER_BYTES - frameHeaderBytes);
+            data.readBytes(frameHeader, frameHeaderBytes, taken);
+            frameHeaderBytes += taken;
+            if (frameHeaderBytes < FRAME_HEADER_BYTES) {
+                return;
+            }
+            int length = lengthOfMessage();
+            if (frameHeader[0] != 0 || length < 0) {
+                fail(Status.INTERNAL.withDescription("the upstream sent a message that is compressed or too long"));
+                return;
+            }
+            current = new byte[length];
+            message = current;
+            messageBytes = 0;
+        }
+        int taken = Math.min(data.readableBytes(), current.length - messageBytes);
+        data.readBytes(current, messageBytes, taken);
+        messageBytes += taken;
+        if (messageBytes == current.length) {
+            message = null;
+            frameHeaderBytes = 0;
+            listener.message(current);
+        }
+    }
+
+    private int lengthOfMessage() {
+        return (frameHeader[1] & 0xff) << 24
+                | (frameHeader[2] & 0xff) << 16
+                | (frameHeader[3] & 0xff) << 8
+                | (frameHeader[4] & 0xff);
+    }
+
+    boolean hasOneRequest() {
+        return hasOneRequest;
+    }
+
+    /** Gives it up, and has the listener hear why. */
+    void fail(Status status) {
+        connection.cancel(stream);
+        end(status, false);
+    }
+
+    /** Headers, of which those that end the stream say how the call has ended. */
+    void headers(Http2Headers headers, boolean end) {
+        CharSequence status = headers.get(STATUS);
+        if (status != null) {
+            connection.forget(stream);
+            end(statusOf(status, headers.get(MESSAGE)), false);
+        } else if (end || !"200".contentEquals(String.valueOf(headers.status()))) {
+            connection.forget(stream);
+            end(
+                    Status.UNAVAILABLE.withDescription(
+                            "the upstream answered with HTTP status " + headers.status() + ", as no etcd does"),
+                    false);
+        }
+    }
+
+    private static Status statusOf(CharSequence code, @Nullable CharSequence text) {
+        try {
+            Status status = Status.fromCodeValue(Integer.parseInt(code.toString()));
+            return text == null ? status : status.withDescription(percentDecode(text.toString()));
+        } catch (NumberFormatException e) {
+            return Status.UNKNOWN.withDescription("the upstream answered with gRPC status \"" + code + "\"");
+        }
+    }
+
+    /** gRPC's rule: whatever is no proper escape stays as it is. */
+    private static String percentDecode(String text) {
+        if (text.indexOf('%') < 0) {
+            return text;
+        }
+        byte[] bytes = text.getBytes(StandardCharsets.ISO_8859_1);
+        int length = 0;
+        for (int i = 0; i < bytes.length; i++) {
+            int high = i + 2 < bytes.length ? Character.digit(bytes[i + 1], 16) : -1;
+            int low = i + 2 < bytes.length ? Character.digit(bytes[i + 2], 16) : -1;
+            if (bytes[i] == '%' && high >= 0 && low >= 0) {
+                bytes[length++] = (byte) (high << 4 | low);
+                i += 2;
+            } else {
+                bytes[length++] = bytes[i];
+            }
+        }
+        return new String(bytes, 0, length, StandardCharsets.UTF_8);
+    }
+
+    void end(Status status, boolean unseen) {
+        if (!ended) {
+            ended = true;
+            listener.ended(status, unseen);
+        }
+    }
+}

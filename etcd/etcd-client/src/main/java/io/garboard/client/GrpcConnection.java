@@ -1,0 +1,150 @@
+package io.garboard.client;
+
+import io.grpc.ConnectivityState;
+import io.grpc.ManagedChannel;
+import io.grpc.Status;
+import io.grpc.netty.NettyChannelBuilder;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoop;
+import io.netty.channel.epoll.EpollDomainSocketChannel;
+import io.netty.channel.epoll.EpollSocketChannel;
+import io.netty.channel.socket.nio.NioDomainSocketChannel;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.channel.unix.DomainSocketAddress;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import java.io.IOException;
+import java.net.SocketAddress;
+import java.net.UnixDomainSocketAddress;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** A connection that is a grpc-java channel. */
+final class GrpcConnection implements UpstreamConnection {
+
+    private final EventLoop loop;
+    private final ManagedChannel channel;
+    private final Set<GrpcCall> calls = new HashSet<>();
+    private volatile @Nullable Channel socket;
+    private boolean ready;
+    private @Nullable String closeReason;
+
+    @SuppressWarnings("deprecation") // the alternative is a registry for the whole process
+    GrpcConnection(EventLoop loop, ListenUrl url, UpstreamConfig config) throws IOException {
+        this.loop = loop;
+        boolean epoll = Transport.isEpoll(loop);
+        NettyChannelBuilder builder;
+        if (url.scheme().isUnix()) {
+            SocketAddress path = epoll ? new DomainSocketAddress(url.path()) : UnixDomainSocketAddress.of(url.path());
+            builder = NettyChannelBuilder.forAddress(path)
+                    .overrideAuthority("localhost")
+                    .withOption(ChannelOption.SO_KEEPALIVE, null)
+                    .channelFactory(
+                            () -> socket = epoll ? new EpollDomainSocketChannel() : new NioDomainSocketChannel(),
+                            path.getClass());
+        } else {
+            builder = NettyChannelBuilder.forTarget("dns:///member")
+                    .nameResolverFactory(new HostResolver(url))
+                    .channelFactory(() -> socket = epoll ? new EpollSocketChannel() : new NioSocketChannel());
+        }
+        if (url.scheme().isTls()) {
+            builder.sslContext(config.tls().newContext(url.serverName()));
+        } else {
+            builder.usePlaintext();
+        }
+        channel = builder.eventLoopGroup(loop)
+                .executor(this::execute)
+                .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)
+                .withOption(ChannelOption.ALLOCATOR, ByteBufAllocator.DEFAULT)
+                .flowControlWindow(STREAM_WINDOW_BYTES)
+                .maxInboundMessageSize(Integer.MAX_VALUE)
+                .maxInboundMetadataSize(HEADERS_BYTES_MAX)
+                .userAgent("garboard-proxy")
+                .build();
+        watch(ConnectivityState.IDLE);
+        long dialMillis = config.dialTimeout().toMillis();
+        var unused = loop.schedule(
+                () -> {
+                    if (!ready) {
+                        close("no handshake within " + dialMillis + " ms");
+                    }
+                },
+                dialMillis,
+                TimeUnit.MILLISECONDS);
+    }
+
+    private void watch(ConnectivityState last) {
+        channel.notifyWhenStateChanged(last, () -> {
+            ConnectivityState state = channel.getState(false);
+            if (!ready && (state == ConnectivityState.CONNECTING || state == ConnectivityState.READY)) {
+                ready = state == ConnectivityState.READY;
+                watch(state);
+            } else if (isUsable()) {
+                channel.shutdown();
+                var unused =
+                        loop.schedule(() -> close("the server closed the connection"), DRAIN_SECONDS, TimeUnit.SECONDS);
+            }
+        });
+    }
+
+    @Override
+    public boolean isUsable() {
+        return !channel.isShutdown();
+    }
+
+    @Override
+    public boolean isFull() {
+        Channel current = socket;
+        Http2ConnectionHandler http2 =
+                current == null ? null : current.pipeline().get(Http2ConnectionHandler.class);
+        return http2 != null && calls.size() >= http2.connection().local().maxActiveStreams();
+    }
+
+    @Override
+    public void call(Opening opening, UpstreamCall.Listener listener, Consumer<UpstreamCall> opened) {
+        GrpcCall call = new GrpcCall(this, channel, opening, listener, opened);
+        calls.add(call);
+        call.start();
+    }
+
+    /** At once if this is the event loop. Any thread. */
+    void execute(Runnable task) {
+        if (loop.inEventLoop()) {
+            task.run();
+        } else {
+            loop.execute(task);
+        }
+    }
+
+    void forget(GrpcCall call) {
+        calls.remove(call);
+    }
+
+    @Override
+    public void endStreams(String why) {
+        for (GrpcCall call : List.copyOf(calls)) {
+            if (!call.hasOneRequest()) {
+                call.fail(Status.UNAVAILABLE.withDescription(why));
+            }
+        }
+    }
+
+    /** Any transport failure is UNAVAILABLE, which etcd's clients retry. */
+    Status lost(Status failure) {
+        return Status.UNAVAILABLE.withDescription(
+                closeReason != null ? closeReason : ConnectionErrors.describe(failure));
+    }
+
+    @Override
+    public void close(String why) {
+        if (closeReason == null) {
+            closeReason = why;
+        }
+        channel.shutdownNow();
+    }
+}

@@ -1,0 +1,24 @@
+package io.garboard.client;
+
+import io.netty.channel.EventLoop;
+import io.netty.channel.IoEventLoop;
+import io.netty.channel.epoll.EpollIoHandler;
+import java.io.IOException;
+
+/** How calls get onto the wire. Both behave alike; ADR 0029 says why there are two. */
+public enum Transport {
+    GRPC_JAVA,
+
+    /** For the proxy's hot path. Unix sockets use grpc-java all the same. */
+    DIRECT;
+
+    UpstreamConnection connect(EventLoop loop, ListenUrl url, UpstreamConfig config) throws IOException {
+        return this == DIRECT && !url.scheme().isUnix()
+                ? new DirectConnection(loop, url, config)
+                : new GrpcConnection(loop, url, config);
+    }
+
+    static boolean isEpoll(EventLoop loop) {
+        return loop instanceof IoEventLoop io && io.isIoType(EpollIoHandler.class);
+    }
+}

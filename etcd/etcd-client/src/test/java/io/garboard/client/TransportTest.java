@@ -1,0 +1,144 @@
+package io.garboard.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.StringValue;
+import io.garboard.client.UpstreamConnection.Opening;
+import io.garboard.core.error.EtcdError;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The contract that both transports keep. */
+@Timeout(120)
+@ParameterizedClass
+@EnumSource(Transport.class)
+class TransportTest {
+    private final Transport transport;
+    private final EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
+    private final FakeEtcd first = new FakeEtcd(2);
+    private final FakeEtcd second = new FakeEtcd(2);
+    private final Semaphore ready = new Semaphore(0);
+    private final UpstreamEndpoints endpoints;
+
+    TransportTest(Transport transport) throws IOException {
+        this.transport = transport;
+        endpoints = new UpstreamEndpoints(
+                new UpstreamConfig(List.of(first.url, second.url), FakeEtcd.NO_TLS, null), loop, transport);
+    }
+
+    @AfterEach
+    void close() {
+        endpoints.close();
+        first.close();
+        second.close();
+        var unused = loop.shutdownGracefully();
+    }
+
+    private UpstreamStream open(UpstreamEndpoints target, boolean last) {
+        UpstreamStream stream = new UpstreamStream(target, ready::release);
+        var method = EtcdMethod.descriptor("test/Call", MethodDescriptor.MethodType.BIDI_STREAMING);
+        stream.send(new Opening(method, "secret", false, TimeUnit.HOURS.toNanos(1), StringValue.of("request"), last));
+        return stream;
+    }
+
+    private Status end(UpstreamStream stream) throws InterruptedException {
+        Status end;
+        while ((end = stream.end()) == null) {
+            ready.acquire();
+        }
+        return end;
+    }
+
+    private String next(UpstreamStream stream) throws Exception {
+        byte[] message;
+        while ((message = stream.poll()) == null) {
+            assertThat(stream.end()).isNull();
+            ready.acquire();
+        }
+        return StringValue.parseFrom(message).getValue();
+    }
+
+    @Test
+    void tokenDeadlineAndErrorPassUnchanged() throws Exception {
+        UpstreamStream stream = open(endpoints, true);
+        FakeEtcd.Call call = first.calls.take();
+        assertThat(call.header("token")).isEqualTo("secret");
+        assertThat(call.header("grpc-timeout")).isEqualTo("3600001m");
+        call.refuse(EtcdError.NO_SPACE);
+        assertThat(UpstreamFailure.of(end(stream)).error()).isEqualTo(EtcdError.NO_SPACE);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aDeadEndpointIsSkipped(boolean last) throws Exception {
+        first.server.shutdownNow().awaitTermination();
+        UpstreamStream stream = open(endpoints, last);
+        second.calls.take().answer(StringValue.of("second"));
+        assertThat(next(stream)).isEqualTo("second");
+    }
+
+    @Test
+    void aSilentEndpointHasNotSeenTheCall() throws Exception {
+        try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            var config = new UpstreamConfig(
+                    List.of(first.url.withPort(silent.getLocalPort())), FakeEtcd.NO_TLS, null, Duration.ofMillis(200));
+            UpstreamStream stream = open(new UpstreamEndpoints(config, loop, transport), true);
+            assertThat(end(stream).getDescription()).isEqualTo("no handshake within 200 ms");
+            assertThat(stream.isUnseen()).isTrue();
+        }
+    }
+
+    @Test
+    void aCallThatMayHaveBeenAppliedIsNotRepeated() throws Exception {
+        UpstreamStream stream = open(endpoints, true);
+        first.calls.take();
+        first.close();
+        assertThat(end(stream).getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+        assertThat(stream.isUnseen()).isFalse();
+        assertThat(second.calls).isEmpty();
+    }
+
+    @Test
+    void watchesBeyondTheStreamLimitGetAnotherConnection() throws Exception {
+        for (int i = 0; i < 5; i++) {
+            open(endpoints, false);
+            assertThat(first.calls.take().call().isCancelled()).isFalse();
+        }
+    }
+
+    @Test
+    void aSlowReaderGetsEverythingInOrderAndBlocksNobody() throws Exception {
+        UpstreamStream slow = open(endpoints, false);
+        var call = first.calls.take().call();
+        call.sendHeaders(new Metadata());
+        String padding = "x".repeat(100_000);
+        for (int i = 0; i < 100; i++) {
+            call.sendMessage(StringValue.of(i + padding));
+        }
+        UpstreamStream other = open(endpoints, true);
+        first.calls.take().answer(StringValue.of("other"));
+        assertThat(next(other)).isEqualTo("other");
+        assertThat(call.isReady()).as("flow control holds the server back").isFalse();
+        for (int i = 0; i < 100; i++) {
+            assertThat(next(slow)).isEqualTo(i + padding);
+        }
+    }
+}
