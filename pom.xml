@@ -68,6 +68,7 @@
     <kubernetes-client.version>27.0.1</kubernetes-client.version>
     <spring-security.version>7.0.2</spring-security.version>
     <nimbus-jose-jwt.version>10.10</nimbus-jose-jwt.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
     <awssdk.version>2.59.7</awssdk.version>
 
     <!-- Tests. -->
@@ -216,6 +217,11 @@
         <groupId>org.springframework.security</groupId>
         <artifactId>spring-security-crypto</artifactId>
         <version>${spring-security.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.bouncycastle</groupId>
+        <artifactId>bcpkix-jdk18on</artifactId>
+        <version>${bouncycastle.version}</version>
       </dependency>
       <dependency>
         <groupId>com.nimbusds</groupId>

@@ -4,6 +4,7 @@ import com.linecorp.armeria.common.Flags;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.util.TransportType;
 import com.linecorp.armeria.server.Server;
+import io.garboard.proxy.tls.TlsEngine;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -18,7 +19,6 @@ import org.slf4j.LoggerFactory;
 public final class WarmUp {
 
     private static final Logger log = LoggerFactory.getLogger(WarmUp.class);
-    private static final String TLS_ENGINE = "com.linecorp.armeria.tlsEngineType";
 
     private final Thread thread = new Thread(WarmUp::load, "warm-up");
 
@@ -26,16 +26,9 @@ public final class WarmUp {
         thread.setDaemon(true);
     }
 
-    /**
-     * Begins, on a thread of its own that leaves nothing behind but loaded classes.
-     *
-     * @param tls whether TLS is going to be used: without it the library is kept from making its native engine ready, which
-     *     takes a fifth of a start. The JDK's, which is used instead if it is needed after all, is only slower.
-     */
+    /** Begins, on a thread of its own that leaves nothing behind but loaded classes. */
     public static WarmUp start(boolean tls) {
-        if (!tls && System.getProperty(TLS_ENGINE) == null) {
-            System.setProperty(TLS_ENGINE, "jdk");
-        }
+        TlsEngine.initialize();
         WarmUp warmUp = new WarmUp();
         warmUp.thread.start();
         return warmUp;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import io.garboard.client.ListenUrl;
 import io.garboard.proxy.metrics.MetricsRegistry;
+import io.garboard.proxy.tls.AllowedNames;
 import io.garboard.proxy.tls.TlsConfig;
 import io.garboard.proxy.tls.TlsVersion;
 import java.io.IOException;
@@ -61,7 +62,7 @@ final class ProxyConfigTest {
         assertThat(plain.withClientAuth(Path.of("ca")).demandsClientCertificate())
                 .isTrue();
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> tls(List.of("TLS_AES_128_GCM_SHA256"), TlsVersion.TLS_1_2, null))
+                .isThrownBy(() -> tls(List.of("TLS_NONE"), TlsVersion.TLS_1_2, null))
                 .withMessageContaining("TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256");
         assertThatIllegalArgumentException().isThrownBy(() -> tls(List.of(), TlsVersion.TLS_1_3, TlsVersion.TLS_1_2));
         assertThatIllegalArgumentException()
@@ -71,7 +72,7 @@ final class ProxyConfigTest {
     }
 
     private static TlsConfig tls(List<String> suites, TlsVersion min, @Nullable TlsVersion max) {
-        return new TlsConfig(Path.of("c"), Path.of("k"), null, false, null, "", suites, min, max);
+        return new TlsConfig(Path.of("c"), Path.of("k"), null, false, null, AllowedNames.ANY, suites, min, max);
     }
 
     @Test

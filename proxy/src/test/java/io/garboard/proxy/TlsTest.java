@@ -11,6 +11,7 @@ import com.linecorp.armeria.common.TlsKeyPair;
 import io.garboard.client.ListenUrl;
 import io.garboard.etcd.rpc.KVGrpc.KVBlockingStub;
 import io.garboard.etcd.rpc.RangeRequest;
+import io.garboard.proxy.tls.AllowedNames;
 import io.garboard.proxy.tls.SelfSigned;
 import io.garboard.proxy.tls.TestAuthority;
 import io.garboard.proxy.tls.TlsConfig;
@@ -147,8 +148,8 @@ final class TlsTest {
         TlsKeyPair good = OLD.issue("good");
         TlsKeyPair bad = OLD.issue("bad");
         OLD.writeRevocations(crl);
-        TlsConfig config =
-                new TlsConfig(tls.certFile(), tls.keyFile(), ca, true, crl, "", List.of(), TlsVersion.TLS_1_2, null);
+        TlsConfig config = new TlsConfig(
+                tls.certFile(), tls.keyFile(), ca, true, crl, AllowedNames.ANY, List.of(), TlsVersion.TLS_1_2, null);
         try (RunningProxy proxy = proxy(config)) {
             assertThat(call(proxy, OLD, bad)).isPositive();
             OLD.writeRevocations(crl, bad.certificateChain().toArray(new X509Certificate[0]));
@@ -166,7 +167,7 @@ final class TlsTest {
                 dir.resolve("ca.pem"),
                 true,
                 null,
-                "apiserver.example",
+                new AllowedNames(List.of(), List.of("second.test", "apiserver.example")),
                 List.of(),
                 TlsVersion.TLS_1_2,
                 null);
@@ -181,7 +182,15 @@ final class TlsTest {
     @Test
     void versionsAndSuitesAreKept() {
         TlsConfig only13 = new TlsConfig(
-                tls.certFile(), tls.keyFile(), null, false, null, "", List.of(), TlsVersion.TLS_1_3, null);
+                tls.certFile(),
+                tls.keyFile(),
+                null,
+                false,
+                null,
+                AllowedNames.ANY,
+                List.of(),
+                TlsVersion.TLS_1_3,
+                null);
         try (RunningProxy proxy = proxy(only13)) {
             assertThat(call(proxy, OLD, null)).isPositive();
             assertThatThrownBy(() -> {
@@ -197,7 +206,7 @@ final class TlsTest {
                 null,
                 false,
                 null,
-                "",
+                AllowedNames.ANY,
                 List.of("TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384"),
                 TlsVersion.TLS_1_2,
                 TlsVersion.TLS_1_2);

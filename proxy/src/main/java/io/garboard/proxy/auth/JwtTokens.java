@@ -5,28 +5,13 @@ import com.nimbusds.jose.JWSAlgorithm;
 import com.nimbusds.jose.JWSHeader;
 import com.nimbusds.jose.JWSSigner;
 import com.nimbusds.jose.JWSVerifier;
-import com.nimbusds.jose.crypto.ECDSASigner;
-import com.nimbusds.jose.crypto.ECDSAVerifier;
-import com.nimbusds.jose.crypto.MACSigner;
-import com.nimbusds.jose.crypto.MACVerifier;
-import com.nimbusds.jose.crypto.RSASSASigner;
-import com.nimbusds.jose.crypto.RSASSAVerifier;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
 import io.garboard.core.auth.AuthInfo;
 import io.garboard.core.auth.SignedTokens;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.security.KeyFactory;
-import java.security.PrivateKey;
-import java.security.PublicKey;
-import java.security.interfaces.ECPrivateKey;
-import java.security.interfaces.ECPublicKey;
-import java.security.interfaces.RSAPrivateCrtKey;
-import java.security.interfaces.RSAPublicKey;
-import java.security.spec.RSAPublicKeySpec;
 import java.text.ParseException;
 import java.time.Duration;
 import java.time.Instant;
@@ -51,7 +36,7 @@ public final class JwtTokens implements SignedTokens {
     /** More than there are clients at a time; then they are verified anew. */
     private static final int VERIFIED_MAX = 10_000;
 
-    private record Verified(AuthInfo user, long expiresMillis) {}
+    private record Verified(AuthInfo user, long notBeforeMillis, long expiresMillis) {}
 
     private final JWSAlgorithm algorithm;
     private final @Nullable JWSSigner signer;
@@ -76,8 +61,8 @@ public final class JwtTokens implements SignedTokens {
     /**
      * Reads the keys.
      *
-     * @param method RS256 to RS512, PS256 to PS512, ES256 to ES512, or HS256 to HS512, whose one key is the private one
-     * @param publicKey null if there is a private one of RSA
+     * @param method EdDSA, RS256 to RS512, PS256 to PS512, ES256 to ES512, or HS256 to HS512, whose one key is the private one
+     * @param publicKey null if there is a private one
      * @param privateKey null if tokens are to be verified only
      * @param wallClock milliseconds since 1970
      * @throws GeneralSecurityException saying what is wrong with the method or a key
@@ -86,56 +71,8 @@ public final class JwtTokens implements SignedTokens {
             String method, @Nullable Path publicKey, @Nullable Path privateKey, Duration ttl, LongSupplier wallClock)
             throws IOException, GeneralSecurityException {
         JWSAlgorithm algorithm = new JWSAlgorithm(method);
-        try {
-            if (JWSAlgorithm.Family.HMAC_SHA.contains(algorithm)) {
-                if (privateKey == null) {
-                    throw new GeneralSecurityException("priv-key is missing");
-                }
-                byte[] secret = Files.readAllBytes(privateKey);
-                return new JwtTokens(algorithm, new MACSigner(secret), new MACVerifier(secret), ttl, wallClock);
-            }
-            if (JWSAlgorithm.Family.RSA.contains(algorithm)) {
-                Keys keys = Keys.read(new PemKeys("RSA", 0), publicKey, privateKey);
-                return new JwtTokens(
-                        algorithm,
-                        keys.privateKey == null ? null : new RSASSASigner(keys.privateKey),
-                        new RSASSAVerifier((RSAPublicKey) keys.publicKey),
-                        ttl,
-                        wallClock);
-            }
-            if (JWSAlgorithm.Family.EC.contains(algorithm) && !algorithm.equals(JWSAlgorithm.ES256K)) {
-                int bits =
-                        algorithm.equals(JWSAlgorithm.ES256) ? 256 : algorithm.equals(JWSAlgorithm.ES384) ? 384 : 521;
-                Keys keys = Keys.read(new PemKeys("EC", bits), publicKey, privateKey);
-                return new JwtTokens(
-                        algorithm,
-                        keys.privateKey == null ? null : new ECDSASigner((ECPrivateKey) keys.privateKey),
-                        new ECDSAVerifier((ECPublicKey) keys.publicKey),
-                        ttl,
-                        wallClock);
-            }
-        } catch (JOSEException e) {
-            throw new GeneralSecurityException("the key does not fit " + method + ": " + e.getMessage(), e);
-        }
-        throw new GeneralSecurityException(
-                "unknown sign-method \"" + method + "\" (expected: RS, PS, ES or HS with 256, 384 or 512)");
-    }
-
-    /** A public key, and its private one if tokens are signed here. */
-    private record Keys(PublicKey publicKey, @Nullable PrivateKey privateKey) {
-
-        static Keys read(PemKeys pem, @Nullable Path publicKey, @Nullable Path privateKey)
-                throws IOException, GeneralSecurityException {
-            PrivateKey own = privateKey == null ? null : pem.privateKey(privateKey);
-            if (publicKey != null) {
-                return new Keys(pem.publicKey(publicKey), own);
-            }
-            if (own instanceof RSAPrivateCrtKey rsa) {
-                RSAPublicKeySpec other = new RSAPublicKeySpec(rsa.getModulus(), rsa.getPublicExponent());
-                return new Keys(KeyFactory.getInstance("RSA").generatePublic(other), own);
-            }
-            throw new GeneralSecurityException("pub-key is missing");
-        }
+        JwtKeys keys = JwtKeys.read(algorithm, publicKey, privateKey);
+        return new JwtTokens(algorithm, keys.signer(), keys.verifier(), ttl, wallClock);
     }
 
     @Override
@@ -172,7 +109,8 @@ public final class JwtTokens implements SignedTokens {
             }
             verified.put(token, known);
         }
-        return wallClock.getAsLong() < known.expiresMillis ? known.user : null;
+        long now = wallClock.getAsLong();
+        return known.notBeforeMillis <= now && now < known.expiresMillis ? known.user : null;
     }
 
     private @Nullable Verified read(String token) {
@@ -185,11 +123,15 @@ public final class JwtTokens implements SignedTokens {
             JWTClaimsSet claims = signed.getJWTClaimsSet();
             String user = claims.getStringClaim("username");
             Long revision = claims.getLongClaim("revision");
+            Date notBefore = claims.getNotBeforeTime();
             Date expires = claims.getExpirationTime();
             return user == null || revision == null
                     ? null
                     : new Verified(
                             new AuthInfo(user, revision),
+                            notBefore == null
+                                    ? Long.MIN_VALUE
+                                    : notBefore.toInstant().toEpochMilli(),
                             expires == null
                                     ? Long.MAX_VALUE
                                     : expires.toInstant().toEpochMilli());

@@ -1,12 +1,16 @@
 package io.garboard.proxy.tls;
 
+import io.netty.util.NetUtil;
+import java.security.cert.CertificateException;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 
-/** Whom a certificate is issued to, by its subject alternative names; the common name counts for nothing, as in Go. */
+/** Whom a certificate is issued to, by its subject alternative names, as in Go. */
 final class CertificateHosts {
 
     private static final int DNS_NAME = 2;
@@ -15,26 +19,44 @@ final class CertificateHosts {
     private CertificateHosts() {}
 
     static boolean covers(X509Certificate certificate, String host) throws CertificateParsingException {
+        byte[] address = NetUtil.createByteArrayFromIpAddressString(host);
+        return address == null
+                ? names(certificate, DNS_NAME).stream().anyMatch(name -> dnsMatches(name, host))
+                : names(certificate, IP_ADDRESS).stream()
+                        .anyMatch(name -> Arrays.equals(address, NetUtil.createByteArrayFromIpAddressString(name)));
+    }
+
+    /** Unlike Go, falls back to the common name of a server without DNS names: released versions accept those. */
+    static void checkServer(X509Certificate certificate, String host) throws CertificateException {
+        if (covers(certificate, host)) {
+            return;
+        }
+        List<String> names = new ArrayList<>(names(certificate, DNS_NAME));
+        String common = CommonName.of(certificate);
+        if (names.isEmpty()
+                && common != null
+                && NetUtil.createByteArrayFromIpAddressString(host) == null
+                && dnsMatches(common, host)) {
+            return;
+        }
+        names.addAll(names(certificate, IP_ADDRESS));
+        throw new CertificateException("the certificate is valid for " + names + ", not " + host);
+    }
+
+    private static List<String> names(X509Certificate certificate, int type) throws CertificateParsingException {
         Collection<List<?>> names = certificate.getSubjectAlternativeNames();
-        if (names == null) {
-            return false;
-        }
-        for (List<?> name : names) {
-            int type = (Integer) name.get(0);
-            boolean match = type == DNS_NAME
-                    ? dnsMatches((String) name.get(1), host)
-                    : type == IP_ADDRESS && host.equals(name.get(1));
-            if (match) {
-                return true;
-            }
-        }
-        return false;
+        return names == null
+                ? List.of()
+                : names.stream()
+                        .filter(name -> name.get(0).equals(type))
+                        .map(name -> (String) name.get(1))
+                        .toList();
     }
 
     /** A leading {@code *} stands for exactly one label. */
     static boolean dnsMatches(String pattern, String host) {
-        String lowerPattern = pattern.toLowerCase(Locale.ROOT);
-        String lowerHost = host.toLowerCase(Locale.ROOT);
+        String lowerPattern = pattern.toLowerCase(Locale.ROOT).replaceFirst("\\.$", "");
+        String lowerHost = host.toLowerCase(Locale.ROOT).replaceFirst("\\.$", "");
         if (!lowerPattern.startsWith("*.")) {
             return lowerPattern.equals(lowerHost);
         }

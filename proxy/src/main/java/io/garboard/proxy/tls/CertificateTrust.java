@@ -1,125 +1,134 @@
 package io.garboard.proxy.tls;
 
+import io.garboard.proxy.tls.CertificateChains.Usage;
+import io.netty.handler.ssl.ResumableX509ExtendedTrustManager;
+import java.math.BigInteger;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.CertificateException;
-import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
+import java.time.InstantSource;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLEngine;
-import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
+import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides about the other side's certificates: signed by a trusted authority, not revoked, and as a rule asks for. A
- * server's must also be issued to the host that was called, and may be signed by one of the system's authorities if none is
- * named: they vouch for the host. What they say of a client tells nothing about what it may do. Thread-safe.
+ * Judges the other side's certificates at every handshake, resumed ones included, by the CAs and CRLs of that moment. Without
+ * a CA file, servers are verified by the system's CAs and no client is trusted. Thread-safe.
  */
-final class CertificateTrust extends X509ExtendedTrustManager {
+final class CertificateTrust extends X509ExtendedTrustManager implements ResumableX509ExtendedTrustManager {
+    /** A longer list would overflow the handshake message. */
+    private static final int MAX_ANNOUNCED_CAS = 64;
 
-    private final X509ExtendedTrustManager authorities;
-    private final boolean trustsClients;
-    private final Supplier<@Nullable X509CRL> revocations;
-    private final CertificateRule rule;
+    private final Supplier<List<X509Certificate>> trusted;
+    private final Supplier<Set<BigInteger>> revoked;
+    private final AllowedNames allowed;
+    private final InstantSource clock;
+    private final @Nullable String serverName;
 
-    CertificateTrust(List<X509Certificate> trusted, Supplier<@Nullable X509CRL> revocations, CertificateRule rule) {
-        this.authorities = trust(trusted);
-        this.trustsClients = !trusted.isEmpty();
-        this.revocations = revocations;
-        this.rule = rule;
+    /** @param serverName null for the host that each connection was made to */
+    CertificateTrust(
+            Supplier<List<X509Certificate>> trusted,
+            Supplier<Set<BigInteger>> revoked,
+            AllowedNames allowed,
+            InstantSource clock,
+            @Nullable String serverName) {
+        this.trusted = trusted;
+        this.revoked = revoked;
+        this.allowed = allowed;
+        this.clock = clock;
+        this.serverName = serverName;
     }
 
-    private static X509ExtendedTrustManager trust(List<X509Certificate> trusted) {
+    private static List<X509Certificate> systemAuthorities() throws CertificateException {
         try {
             TrustManagerFactory factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-            factory.init(trusted.isEmpty() ? null : keyStore(trusted));
-            for (TrustManager manager : factory.getTrustManagers()) {
-                if (manager instanceof X509ExtendedTrustManager extended) {
-                    return extended;
-                }
-            }
-            throw new IllegalStateException("no X.509 trust manager in this JDK");
-        } catch (GeneralSecurityException | java.io.IOException e) {
-            throw new IllegalStateException("cannot trust the given certificates", e);
+            factory.init((KeyStore) null);
+            return List.of(((X509TrustManager) factory.getTrustManagers()[0]).getAcceptedIssuers());
+        } catch (GeneralSecurityException e) {
+            throw new CertificateException("the system's CAs cannot be read: name a CA file", e);
         }
     }
 
-    private static KeyStore keyStore(List<X509Certificate> trusted)
-            throws GeneralSecurityException, java.io.IOException {
-        KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
-        store.load(null, null);
-        for (int i = 0; i < trusted.size(); i++) {
-            store.setCertificateEntry(Integer.toString(i), trusted.get(i));
-        }
-        return store;
-    }
-
-    private void checkClient(X509Certificate[] chain) throws CertificateException {
-        if (!trustsClients) {
+    private void check(X509Certificate[] chain, Usage usage) throws CertificateException {
+        List<X509Certificate> authorities = trusted.get();
+        if (authorities.isEmpty() && usage == Usage.CLIENT) {
             throw new CertificateException("no authority is named that signs clients' certificates");
         }
-        checkLeaf(chain);
-    }
-
-    private void checkLeaf(X509Certificate[] chain) throws CertificateException {
-        X509CRL crl = revocations.get();
+        CertificateChains.verify(
+                List.of(chain), authorities.isEmpty() ? systemAuthorities() : authorities, usage, clock.instant());
         for (X509Certificate certificate : chain) {
-            // By serial number alone, as etcd does.
-            if (crl != null && crl.getRevokedCertificate(certificate.getSerialNumber()) != null) {
+            if (revoked.get().contains(certificate.getSerialNumber())) {
                 throw new CertificateException(
                         "certificate serial " + certificate.getSerialNumber().toString(16) + " revoked");
             }
         }
-        rule.check(chain[0]);
+        allowed.check(chain[0]);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType) throws CertificateException {
-        authorities.checkClientTrusted(chain, authType);
-        checkClient(chain);
+        check(chain, Usage.CLIENT);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType, Socket socket)
             throws CertificateException {
-        authorities.checkClientTrusted(chain, authType, socket);
-        checkClient(chain);
+        check(chain, Usage.CLIENT);
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
             throws CertificateException {
-        authorities.checkClientTrusted(chain, authType, engine);
-        checkClient(chain);
+        check(chain, Usage.CLIENT);
+    }
+
+    @Override
+    public void resumeClientTrusted(X509Certificate[] chain, SSLEngine engine) throws CertificateException {
+        check(chain, Usage.CLIENT);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType) throws CertificateException {
-        authorities.checkServerTrusted(chain, authType);
-        checkLeaf(chain);
+        throw new CertificateException("the server's host name is unknown");
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType, Socket socket)
             throws CertificateException {
-        authorities.checkServerTrusted(chain, authType, socket);
-        checkLeaf(chain);
+        checkServerTrusted(chain, authType);
     }
 
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
             throws CertificateException {
-        authorities.checkServerTrusted(chain, authType, engine);
-        checkLeaf(chain);
+        resumeServerTrusted(chain, engine);
+        // Armeria would resume a TLS 1.2 session without asking here. For TLS 1.3 see TlsEngine.
+        engine.getHandshakeSession().invalidate();
+    }
+
+    @Override
+    public void resumeServerTrusted(X509Certificate[] chain, SSLEngine engine) throws CertificateException {
+        check(chain, Usage.SERVER);
+        String host = serverName != null ? serverName : engine.getPeerHost();
+        // A peer on a unix socket has no host.
+        if (host != null) {
+            CertificateHosts.checkServer(chain[0], host);
+        }
     }
 
     /** Sent to clients, which choose their certificate by it. */
     @Override
     public X509Certificate[] getAcceptedIssuers() {
-        return authorities.getAcceptedIssuers();
+        List<X509Certificate> authorities = trusted.get();
+        return authorities.size() > MAX_ANNOUNCED_CAS
+                ? new X509Certificate[0]
+                : authorities.toArray(X509Certificate[]::new);
     }
 }

@@ -1,26 +1,46 @@
 package io.garboard.proxy.tls;
 
 import io.garboard.client.ClientTls;
+import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
+import java.time.InstantSource;
+import java.util.concurrent.ScheduledExecutorService;
 import org.jspecify.annotations.Nullable;
 
 /** A client's TLS from files, which are first read when an endpoint needs them. Thread-safe. */
 public final class ClientTlsFiles implements ClientTls {
     private final TlsConfig config;
+    private final boolean verify;
     private @Nullable ReloadingTls loaded;
+    private boolean monitored;
 
     public ClientTlsFiles(TlsConfig config) {
+        this(config, true);
+    }
+
+    /** @param verify false to accept any server certificate */
+    public ClientTlsFiles(TlsConfig config, boolean verify) {
         this.config = config;
+        this.verify = verify;
     }
 
     @Override
     public synchronized SslContext newContext(String host) throws IOException {
         if (loaded == null) {
-            loaded = new ReloadingTls(config);
-        } else {
+            loaded = new ReloadingTls(config, AllowedNames.ANY, false, InstantSource.system());
+        } else if (!monitored) {
             loaded.reloadIfChanged();
         }
-        return loaded.clientContext();
+        return loaded.clientContext(host, verify);
+    }
+
+    /** For a long-running client: reloads on the timer and exports metrics, if the files are in use. */
+    public synchronized void monitor(ScheduledExecutorService timer, MeterRegistry registry, String use) {
+        if (loaded != null) {
+            monitored = true;
+            loaded.register(registry, use);
+            var unused = loaded.checkPeriodically(timer);
+        }
     }
 }

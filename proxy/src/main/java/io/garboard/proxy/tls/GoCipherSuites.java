@@ -1,17 +1,35 @@
 package io.garboard.proxy.tls;
 
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
- * The cipher suites of {@code --cipher-suites}: Go's names, which are IANA's but for two, and only suites of TLS 1.2 (those
- * of 1.3 cannot be chosen in Go either).
+ * The cipher suites of {@code --cipher-suites}: Go's names, which are IANA's but for two. As in Go, those of TLS 1.3 may be
+ * listed but are always enabled.
  */
 public final class GoCipherSuites {
 
     private static final Map<String, String> JDK_NAMES = new TreeMap<>();
 
+    private static final List<String> TLS_1_3 =
+            List.of("TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256");
+
+    /** Accepted in a list, and never negotiated. */
+    private static final List<String> BROKEN = List.of(
+            "TLS_RSA_WITH_RC4_128_SHA",
+            "TLS_RSA_WITH_3DES_EDE_CBC_SHA",
+            "TLS_ECDHE_ECDSA_WITH_RC4_128_SHA",
+            "TLS_ECDHE_RSA_WITH_RC4_128_SHA",
+            "TLS_ECDHE_RSA_WITH_3DES_EDE_CBC_SHA");
+
     static {
+        TLS_1_3.forEach(GoCipherSuites::same);
+        BROKEN.forEach(GoCipherSuites::same);
+        same("TLS_RSA_WITH_AES_128_CBC_SHA256");
+        same("TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256");
+        same("TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256");
         same("TLS_RSA_WITH_AES_128_CBC_SHA");
         same("TLS_RSA_WITH_AES_256_CBC_SHA");
         same("TLS_RSA_WITH_AES_128_GCM_SHA256");
@@ -31,6 +49,14 @@ public final class GoCipherSuites {
     }
 
     private GoCipherSuites() {}
+
+    static List<String> enabled(List<String> goNames) {
+        return Stream.concat(
+                        TLS_1_3.stream(),
+                        goNames.stream().filter(name -> !BROKEN.contains(name)).map(GoCipherSuites::toJdkName))
+                .distinct()
+                .toList();
+    }
 
     private static void same(String name) {
         JDK_NAMES.put(name, name);

@@ -2,7 +2,9 @@ package io.garboard.proxy.tls;
 
 import com.linecorp.armeria.client.ClientFactoryBuilder;
 import com.linecorp.armeria.server.ServerBuilder;
+import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
+import java.time.InstantSource;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 
@@ -21,11 +23,16 @@ public final class PeerTls {
     public PeerTls(PeerTlsConfig config) throws IOException {
         this.config = config;
         // Etcd judges both ways by the same rule.
-        CertificateRule rule = config.allowedHostnames().isEmpty()
-                ? CertificateRule.commonNames(config.allowedCommonNames())
-                : CertificateRule.hostnames(config.allowedHostnames());
-        this.server = new ReloadingTls(config.server(), rule);
-        this.client = new ReloadingTls(config.client(), rule);
+        AllowedNames allowed = new AllowedNames(config.allowedCommonNames(), config.allowedHostnames());
+        this.server = new ReloadingTls(config.server(), allowed, true, InstantSource.system());
+        this.client = new ReloadingTls(config.client(), allowed, false, InstantSource.system());
+    }
+
+    public void register(MeterRegistry registry) {
+        server.register(registry, "peer");
+        if (config.clientCertFile() != null) {
+            client.register(registry, "peer-client");
+        }
     }
 
     /** Applies this to all TLS ports of a server. */

@@ -54,7 +54,7 @@ public record PeerTlsConfig(
                 server.trustedCaFile(),
                 false,
                 server.clientCrlFile(),
-                "",
+                AllowedNames.ANY,
                 server.cipherSuites(),
                 server.minVersion(),
                 server.maxVersion());

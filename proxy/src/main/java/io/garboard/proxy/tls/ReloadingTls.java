@@ -8,6 +8,8 @@ import com.linecorp.armeria.common.TlsProvider;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServerTlsConfig;
 import com.linecorp.armeria.server.ServerTlsConfigBuilder;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.handler.ssl.ApplicationProtocolConfig;
 import io.netty.handler.ssl.ApplicationProtocolConfig.Protocol;
 import io.netty.handler.ssl.ApplicationProtocolConfig.SelectedListenerFailureBehavior;
@@ -16,18 +18,21 @@ import io.netty.handler.ssl.ApplicationProtocolNames;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.io.IOException;
-import java.security.GeneralSecurityException;
+import java.math.BigInteger;
 import java.security.cert.X509Certificate;
-import java.util.Arrays;
+import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * TLS whose files are read again while running: the certificate, its key, the trusted authorities and the revocations. A
@@ -36,34 +41,49 @@ import org.slf4j.LoggerFactory;
  */
 public final class ReloadingTls implements TlsProvider {
 
-    private static final Logger LOG = LoggerFactory.getLogger(ReloadingTls.class);
     static final long CHECK_INTERVAL_MILLIS = 2_000;
 
     private final TlsConfig config;
-    private final CertificateRule rule;
-    private volatile TlsMaterial material;
-    private TlsFiles lastTried;
-    private @Nullable String lastFailure;
+    private final AllowedNames allowed;
+    private final InstantSource clock;
+
+    // Apart from each other, so that a broken key does not hold back a revocation.
+    private final WatchedFiles<Optional<TlsKeyPair>> identity;
+    private final WatchedFiles<List<X509Certificate>> trusted;
+    private final WatchedFiles<Set<BigInteger>> revoked;
 
     /**
-     * Reads the files.
+     * Reads the files of a listener.
      *
      * @throws IOException if a file cannot be read or used; the message names it
      */
     public ReloadingTls(TlsConfig config) throws IOException {
-        this(config, CertificateRule.hostname(config.clientCertAllowedHostname()));
+        this(config, config.allowed(), true, InstantSource.system());
     }
 
-    /** The same with a rule that the other side's certificates must obey. */
-    ReloadingTls(TlsConfig config, CertificateRule rule) throws IOException {
+    /** @param listens false if it is for outgoing connections */
+    ReloadingTls(TlsConfig config, AllowedNames allowed, boolean listens, InstantSource clock) throws IOException {
+        TlsEngine.initialize();
         this.config = config;
-        this.rule = rule;
-        this.lastTried = TlsFiles.read(config);
-        try {
-            this.material = lastTried.parse();
-        } catch (GeneralSecurityException e) {
-            throw new IOException(e.getMessage(), e);
-        }
+        this.allowed = allowed;
+        this.clock = clock;
+        trusted = new WatchedFiles<>(
+                Stream.ofNullable(config.trustedCaFile()).toList(),
+                files -> files.isEmpty() ? List.of() : files.get(0).certificates());
+        revoked = new WatchedFiles<>(
+                Stream.ofNullable(config.clientCrlFile()).toList(),
+                files -> files.isEmpty() ? Set.of() : files.get(0).revokedSerials());
+        identity = new WatchedFiles<>(
+                config.hasCertificate() ? List.of(config.certFile(), config.keyFile()) : List.of(), files -> {
+                    if (files.isEmpty()) {
+                        return Optional.empty();
+                    }
+                    TlsKeyPair pair = TlsKeyPair.of(
+                            files.get(1).privateKey(),
+                            CertificateChains.chainOfFirst(files.get(0).certificates()));
+                    TlsEngine.prove(pair, config, listens);
+                    return Optional.of(pair);
+                });
     }
 
     /** Looks at the files every few seconds until the result is cancelled. */
@@ -73,35 +93,51 @@ public final class ReloadingTls implements TlsProvider {
     }
 
     /** Looks at the files now. */
-    public synchronized void reloadIfChanged() {
-        try {
-            TlsFiles now = TlsFiles.read(config);
-            if (now.sameContent(lastTried)) {
-                return;
-            }
-            lastTried = now;
-            material = now.parse();
-            lastFailure = null;
-            LOG.info("TLS files have changed and are in use for new connections: {}", config.name());
-        } catch (IOException | GeneralSecurityException e) {
-            keepOld(e);
+    public void reloadIfChanged() {
+        revoked.reloadIfChanged();
+        trusted.reloadIfChanged();
+        identity.reloadIfChanged();
+    }
+
+    /** Exports expiry and reload failures, labelled with what these files are for. */
+    public void register(MeterRegistry registry, String use) {
+        Gauge.builder(
+                        "garboard_tls_reload_failed",
+                        () -> identity.hasFailed() || trusted.hasFailed() || revoked.hasFailed() ? 1 : 0)
+                .description("1 while changed TLS files cannot be used and the old ones stay in use.")
+                .tag("use", use)
+                .register(registry);
+        if (config.hasCertificate()) {
+            registerExpiry(
+                    registry,
+                    use,
+                    "certificate",
+                    () -> expiry(identity.get().orElseThrow().certificateChain()));
+        }
+        if (config.trustedCaFile() != null) {
+            registerExpiry(registry, use, "ca", () -> expiry(trusted.get()));
         }
     }
 
-    private void keepOld(Exception e) {
-        String failure = e.toString();
-        if (!failure.equals(lastFailure)) {
-            lastFailure = failure;
-            LOG.error("TLS files have changed but cannot be used; the old ones stay in use: {}", failure);
-        }
+    private static void registerExpiry(MeterRegistry registry, String use, String file, Supplier<Number> seconds) {
+        Gauge.builder("garboard_tls_expiry_timestamp_seconds", seconds)
+                .description("When the first certificate of a TLS file expires.")
+                .tags("use", use, "file", file)
+                .register(registry);
+    }
+
+    private static long expiry(List<X509Certificate> certificates) {
+        return certificates.stream()
+                .mapToLong(certificate -> certificate.getNotAfter().toInstant().getEpochSecond())
+                .min()
+                .orElseThrow();
     }
 
     /** When the certificate that is shown expires, in seconds since 1970; 0 if none is shown. */
     public long expirySeconds() {
-        TlsKeyPair shown = material.keyPair();
-        return shown == null
-                ? 0
-                : shown.certificateChain().get(0).getNotAfter().toInstant().getEpochSecond();
+        return identity.get()
+                .map(pair -> expiry(pair.certificateChain().subList(0, 1)))
+                .orElse(0L);
     }
 
     /** Applies this to all TLS ports of a server. */
@@ -109,7 +145,8 @@ public final class ReloadingTls implements TlsProvider {
     public void configure(ServerBuilder server) {
         ServerTlsConfigBuilder tls = ServerTlsConfig.builder()
                 .clientAuth(config.demandsClientCertificate() ? ClientAuth.REQUIRE : ClientAuth.NONE)
-                .tlsCustomizer(context -> customize(context, config.demandsClientCertificate()));
+                .tlsCustomizer(
+                        context -> TlsEngine.server(context, config, shown()).trustManager(trust(null)));
         if (!config.cipherSuites().isEmpty()) {
             // Whoever lists suites may leave out those that HTTP/2 asks for, as in etcd.
             tls.allowsUnsafeCiphers(true);
@@ -124,7 +161,8 @@ public final class ReloadingTls implements TlsProvider {
      */
     @SuppressWarnings("deprecation") // as above
     void configure(ClientFactoryBuilder factory, boolean verify) {
-        ClientTlsConfigBuilder tls = ClientTlsConfig.builder().tlsCustomizer(context -> customize(context, verify));
+        ClientTlsConfigBuilder tls =
+                ClientTlsConfig.builder().tlsCustomizer(context -> customizeClient(context, null, verify));
         if (!verify) {
             tls.tlsNoVerify();
         }
@@ -138,50 +176,42 @@ public final class ReloadingTls implements TlsProvider {
      * For HTTP/2 connections to servers, which must show a certificate that is trusted and issued to the host that was
      * called. Made anew for each connection, it has the newest files.
      */
-    public SslContext clientContext() throws SSLException {
+    SslContext clientContext(@Nullable String host, boolean verify) throws SSLException {
         SslContextBuilder context = SslContextBuilder.forClient()
                 .applicationProtocolConfig(new ApplicationProtocolConfig(
                         Protocol.ALPN,
                         SelectorFailureBehavior.NO_ADVERTISE,
                         SelectedListenerFailureBehavior.ACCEPT,
                         ApplicationProtocolNames.HTTP_2));
-        TlsKeyPair shown = material.keyPair();
-        if (shown != null) {
-            context.keyManager(shown.privateKey(), shown.certificateChain());
-        }
-        customize(context, true);
+        customizeClient(context, host, verify);
         return context.build();
     }
 
-    /** Called for every new set of certificates. */
-    private void customize(SslContextBuilder context, boolean verify) {
-        context.protocols(protocols());
-        if (!config.cipherSuites().isEmpty()) {
-            context.ciphers(config.cipherSuites().stream()
-                    .map(GoCipherSuites::toJdkName)
-                    .toList());
-        }
+    private void customizeClient(SslContextBuilder context, @Nullable String host, boolean verify) {
+        TlsEngine.client(context, config, shown());
         if (verify) {
-            context.trustManager(new CertificateTrust(material.trusted(), () -> material.revoked(), rule));
+            context.trustManager(trust(host));
+        } else {
+            context.trustManager(InsecureTrustManagerFactory.INSTANCE);
         }
     }
 
-    private List<String> protocols() {
-        TlsVersion max = config.maxVersion() == null ? TlsVersion.TLS_1_3 : config.maxVersion();
-        return Arrays.stream(TlsVersion.values())
-                .filter(version -> version.compareTo(config.minVersion()) >= 0 && version.compareTo(max) <= 0)
-                .map(TlsVersion::jdkName)
-                .toList();
+    private CertificateTrust trust(@Nullable String serverName) {
+        return new CertificateTrust(trusted::get, revoked::get, allowed, clock, serverName);
+    }
+
+    private @Nullable TlsKeyPair shown() {
+        return identity.get().orElse(null);
     }
 
     @Override
     public @Nullable TlsKeyPair keyPair(String hostname) {
-        return material.keyPair();
+        return shown();
     }
 
     @Override
     public List<X509Certificate> trustedCertificates(String hostname) {
-        return material.trusted();
+        return trusted.get();
     }
 
     @Override

@@ -1,6 +1,8 @@
 package io.garboard.proxy.tls;
 
+import io.netty.util.NetUtil;
 import java.io.IOException;
+import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
@@ -10,13 +12,25 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
-import java.security.cert.X509Certificate;
+import java.security.SecureRandom;
 import java.security.spec.ECGenParameterSpec;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;
+import java.util.Date;
 import java.util.List;
 import javax.security.auth.x500.X500Principal;
+import org.bouncycastle.asn1.DEROctetString;
+import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.asn1.x509.KeyPurposeId;
+import org.bouncycastle.asn1.x509.KeyUsage;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.operator.OperatorCreationException;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
 /** The certificate of {@code --auto-tls}: made once, kept in the data directory, signed by nobody but itself. */
 public final class SelfSigned {
@@ -62,21 +76,41 @@ public final class SelfSigned {
             KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
             generator.initialize(new ECGenParameterSpec("secp256r1"));
             KeyPair pair = generator.generateKeyPair();
-            X509Certificate certificate = CertificateWriter.write(
-                    new CertificateWriter.Content(
+            var builder = new JcaX509v3CertificateBuilder(
                             NAME,
+                            new BigInteger(127, new SecureRandom()).setBit(0),
+                            Date.from(now.minus(Duration.ofMinutes(5))),
+                            Date.from(now.plus(Duration.ofDays(365L * validityYears))),
                             NAME,
-                            hosts,
+                            pair.getPublic())
+                    .addExtension(Extension.basicConstraints, true, new BasicConstraints(true))
+                    .addExtension(
+                            Extension.keyUsage,
                             true,
-                            now.minus(Duration.ofMinutes(5)),
-                            now.plus(Duration.ofDays(365L * validityYears)),
-                            pair.getPublic()),
-                    pair.getPrivate());
+                            new KeyUsage(KeyUsage.digitalSignature | KeyUsage.keyCertSign | KeyUsage.cRLSign))
+                    .addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(new KeyPurposeId[] {
+                        KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth
+                    }));
+            if (!hosts.isEmpty()) {
+                builder.addExtension(Extension.subjectAlternativeName, false, names(hosts));
+            }
+            var certificate = builder.build(new JcaContentSignerBuilder("SHA256withECDSA").build(pair.getPrivate()));
             writePrivate(keyFile, pem("PRIVATE KEY", pair.getPrivate().getEncoded()));
             writePrivate(certFile, pem("CERTIFICATE", certificate.getEncoded()));
-        } catch (GeneralSecurityException e) {
+        } catch (GeneralSecurityException | OperatorCreationException e) {
             throw new IOException("cannot make a self-signed certificate: " + e.getMessage(), e);
         }
+    }
+
+    static GeneralNames names(List<String> hosts) {
+        return new GeneralNames(hosts.stream()
+                .map(host -> {
+                    byte[] address = NetUtil.createByteArrayFromIpAddressString(host);
+                    return address == null
+                            ? new GeneralName(GeneralName.dNSName, host)
+                            : new GeneralName(GeneralName.iPAddress, new DEROctetString(address));
+                })
+                .toArray(GeneralName[]::new));
     }
 
     static String pem(String type, byte[] content) {

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param trustedCaFile who may sign client certificates; giving it demands client certificates, as in etcd
  * @param clientCertAuth whether clients must present a certificate
  * @param clientCrlFile revoked client certificates
- * @param clientCertAllowedHostname if not empty, a client certificate must name this host
+ * @param allowed the names that a client certificate must have
  * @param cipherSuites Go's names, as in etcd; empty for the library's choice. TLS 1.3 suites cannot be chosen
  * @param minVersion the oldest protocol spoken
  * @param maxVersion the newest protocol spoken; null for the newest there is
@@ -24,7 +24,7 @@ public record TlsConfig(
         @Nullable Path trustedCaFile,
         boolean clientCertAuth,
         @Nullable Path clientCrlFile,
-        String clientCertAllowedHostname,
+        AllowedNames allowed,
         List<String> cipherSuites,
         TlsVersion minVersion,
         @Nullable TlsVersion maxVersion) {
@@ -52,7 +52,8 @@ public record TlsConfig(
 
     /** A server certificate and nothing else. */
     public static TlsConfig of(Path certFile, Path keyFile) {
-        return new TlsConfig(certFile, keyFile, null, false, null, "", List.of(), TlsVersion.TLS_1_2, null);
+        return new TlsConfig(
+                certFile, keyFile, null, false, null, AllowedNames.ANY, List.of(), TlsVersion.TLS_1_2, null);
     }
 
     /**
@@ -62,32 +63,19 @@ public record TlsConfig(
      * @param caFile who may sign theirs; null for those whom Java trusts
      */
     public static TlsConfig ofClient(Path certFile, Path keyFile, @Nullable Path caFile) {
-        return new TlsConfig(certFile, keyFile, caFile, false, null, "", List.of(), TlsVersion.TLS_1_2, null);
+        return new TlsConfig(
+                certFile, keyFile, caFile, false, null, AllowedNames.ANY, List.of(), TlsVersion.TLS_1_2, null);
     }
 
     /** The same, demanding client certificates signed by {@code caFile}. */
     public TlsConfig withClientAuth(Path caFile) {
         return new TlsConfig(
-                certFile,
-                keyFile,
-                caFile,
-                true,
-                clientCrlFile,
-                clientCertAllowedHostname,
-                cipherSuites,
-                minVersion,
-                maxVersion);
+                certFile, keyFile, caFile, true, clientCrlFile, allowed, cipherSuites, minVersion, maxVersion);
     }
 
     /** Whether there is a certificate to show. */
     public boolean hasCertificate() {
         return !certFile.equals(NO_FILE);
-    }
-
-    /** A file that tells the operator which of the member's configurations this is. */
-    @Nullable
-    Path name() {
-        return hasCertificate() ? certFile : trustedCaFile;
     }
 
     /** Whether a connection without a client certificate is refused. */

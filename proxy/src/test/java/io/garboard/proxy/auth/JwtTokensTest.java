@@ -1,5 +1,6 @@
 package io.garboard.proxy.auth;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -14,6 +15,8 @@ import java.security.KeyPairGenerator;
 import java.security.spec.ECGenParameterSpec;
 import java.time.Duration;
 import java.util.Base64;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -42,6 +45,9 @@ class JwtTokensTest {
     }
 
     private static KeyPair pair(String method) throws GeneralSecurityException {
+        if (method.equals("EdDSA")) {
+            return KeyPairGenerator.getInstance("Ed25519").generateKeyPair();
+        }
         if (!method.startsWith("ES")) {
             KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
             generator.initialize(2048);
@@ -55,12 +61,12 @@ class JwtTokensTest {
 
     /** Members share the keys, or some have the public one alone. */
     @ParameterizedTest
-    @ValueSource(strings = {"RS256", "RS512", "PS384", "ES256", "ES384", "ES512"})
+    @ValueSource(strings = {"RS256", "RS512", "PS384", "ES256", "ES384", "ES512", "EdDSA"})
     void whoHasThePublicKeyKnowsWhoseATokenIs(String method) throws Exception {
         KeyPair pair = pair(method);
         Path publicKey = pem("public", "PUBLIC KEY", pair.getPublic().getEncoded());
         Path privateKey = pem("private", "PRIVATE KEY", pair.getPrivate().getEncoded());
-        String token = tokens(method, publicKey, privateKey).sign(ANN);
+        String token = tokens(method, null, privateKey).sign(ANN);
         JwtTokens verifier = tokens(method, publicKey, null);
         assertThat(verifier.sign(ANN)).isNull();
         assertThat(verifier.verify(String.valueOf(token))).isEqualTo(ANN);
@@ -99,9 +105,27 @@ class JwtTokensTest {
     }
 
     @Test
+    void aTokenSignedWithAShortSecretIsValidFromItsNotBefore() throws Exception {
+        Base64.Encoder url = Base64.getUrlEncoder().withoutPadding();
+        String signed = url.encodeToString("{\"alg\":\"HS512\"}".getBytes(UTF_8)) + "."
+                + url.encodeToString("{\"username\":\"ann\",\"revision\":7,\"nbf\":1800000001}".getBytes(UTF_8));
+        Mac mac = Mac.getInstance("HmacSHA512");
+        mac.init(new SecretKeySpec("short".getBytes(UTF_8), "HmacSHA512"));
+        String token = signed + "." + url.encodeToString(mac.doFinal(signed.getBytes(UTF_8)));
+        JwtTokens tokens = tokens("HS512", null, Files.writeString(directory.resolve("secret"), "short"));
+        assertThat(tokens.verify(token)).isNull();
+        nowMillis += 1_000;
+        assertThat(tokens.verify(token)).isEqualTo(ANN);
+    }
+
+    @Test
     void saysWhatIsWrongWithKeys() throws Exception {
-        Path secret = Files.writeString(directory.resolve("secret"), "short");
-        assertThatThrownBy(() -> tokens("HS256", null, secret)).hasMessageContaining("256");
+        Path one = pem("one", "PUBLIC KEY", pair("ES256").getPublic().getEncoded());
+        Path other = pem("other", "PRIVATE KEY", pair("ES256").getPrivate().getEncoded());
+        assertThatThrownBy(() -> tokens("ES256", one, other)).hasMessageContaining("not the public key");
+        assertThatThrownBy(() -> tokens("ES384", one, null)).hasMessageContaining("does not fit ES384");
+        Path secret = Files.writeString(directory.resolve("secret"), "");
+        assertThatThrownBy(() -> tokens("HS256", null, secret)).hasMessageContaining("empty");
         assertThatThrownBy(() -> tokens("none", null, secret)).hasMessageContaining("sign-method");
         assertThatThrownBy(() -> tokens("RS256", secret, null)).hasMessageContaining("PEM");
         assertThatThrownBy(() -> tokens("RS256", null, null)).hasMessageContaining("pub-key is missing");

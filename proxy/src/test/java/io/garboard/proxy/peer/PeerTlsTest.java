@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.linecorp.armeria.common.TlsKeyPair;
 import io.garboard.core.peer.PeerAddress;
 import io.garboard.core.raft.Message.HeartbeatRequest;
+import io.garboard.proxy.tls.AllowedNames;
 import io.garboard.proxy.tls.PeerTlsConfig;
 import io.garboard.proxy.tls.SelfSigned;
 import io.garboard.proxy.tls.TestAuthority;
@@ -102,7 +103,7 @@ class PeerTlsTest {
         TestAuthority.writePair(OLD.issue("b", HERE), file("two.crt"), file("two.key"));
         TestPeer two = peer(2, PeerTlsConfig.of(TlsConfig.of(file("two.crt"), file("two.key"))));
         reached(onlyTrusting(1, OLD), two);
-        assertThat(failure(onlyTrusting(3, NEW), two)).contains("certification path");
+        assertThat(failure(onlyTrusting(3, NEW), two)).contains("unknown authority");
     }
 
     private TestPeer onlyTrusting(long id, TestAuthority trusted) throws IOException, GeneralSecurityException {
@@ -113,7 +114,7 @@ class PeerTlsTest {
                 file(id + ".ca"),
                 false,
                 null,
-                "",
+                AllowedNames.ANY,
                 List.of(),
                 TlsVersion.TLS_1_2,
                 null));
@@ -152,7 +153,7 @@ class PeerTlsTest {
     void aServerOfAnotherAuthorityIsNotTrusted() throws Exception {
         TestPeer one = peer(1, files("one", OLD.issue("a", HERE), NEW));
         TestPeer two = peer(2, files("two", OLD.issue("b", HERE), OLD));
-        assertThat(failure(one, two)).contains("certification path");
+        assertThat(failure(one, two)).contains("unknown authority");
     }
 
     @Test
@@ -166,7 +167,7 @@ class PeerTlsTest {
     void expiredCertificatesAreRefused() throws Exception {
         TestPeer good = peer(1, files("one", OLD.issue("a", HERE), OLD));
         TestPeer expired = peer(2, files("two", OLD.issueExpired("b", HERE), OLD));
-        assertThat(failure(good, expired)).contains("Expired");
+        assertThat(failure(good, expired)).contains("has expired");
         assertThat(failure(expired, good)).isNotEmpty();
     }
 
@@ -251,7 +252,7 @@ class PeerTlsTest {
                 tls.trustedCaFile(),
                 true,
                 file("crl"),
-                "",
+                AllowedNames.ANY,
                 List.of(),
                 tls.minVersion(),
                 null);

@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.security.KeyStore;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.time.InstantSource;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509TrustManager;
@@ -35,7 +37,8 @@ class CertificateTrustTest {
 
     @Test
     void noClientIsTrustedByAPublicAuthority() throws Exception {
-        CertificateTrust trust = new CertificateTrust(List.of(), () -> null, CertificateRule.NONE);
+        CertificateTrust trust =
+                new CertificateTrust(List::of, Set::of, AllowedNames.ANY, InstantSource.system(), null);
         List<X509Certificate> certificates = publiclyTrusted();
         assertThat(certificates).isNotEmpty().noneMatch(certificate -> isTrusted(trust, certificate));
         assertThatThrownBy(() -> trust.checkClientTrusted(new X509Certificate[] {certificates.get(0)}, "RSA"))

@@ -38,8 +38,8 @@ class CommonNameTest {
     @Test
     void rulesGoByItToo() throws CertificateException {
         X509Certificate two = certificate("CN=last,CN=first");
-        CertificateRule.commonNames(List.of("last")).check(two);
-        assertThatThrownBy(() -> CertificateRule.commonNames(List.of("first")).check(two))
+        new AllowedNames(List.of("last"), List.of()).check(two);
+        assertThatThrownBy(() -> new AllowedNames(List.of("first"), List.of()).check(two))
                 .isInstanceOf(CertificateException.class);
     }
 }

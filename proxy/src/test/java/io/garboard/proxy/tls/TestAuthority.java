@@ -9,15 +9,24 @@ import java.security.GeneralSecurityException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.KeyStore;
-import java.security.Signature;
+import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
 import java.security.spec.ECGenParameterSpec;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Date;
 import java.util.List;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import javax.security.auth.x500.X500Principal;
+import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
+import org.bouncycastle.cert.jcajce.JcaX509v2CRLBuilder;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.operator.ContentSigner;
+import org.bouncycastle.operator.OperatorCreationException;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
 /** An authority that signs certificates for tests. */
 public final class TestAuthority {
@@ -49,17 +58,19 @@ public final class TestAuthority {
     private X509Certificate write(
             X500Principal subject, KeyPair subjectKeys, boolean authority, List<String> hosts, Instant notAfter) {
         try {
-            return CertificateWriter.write(
-                    new CertificateWriter.Content(
+            var builder = new JcaX509v3CertificateBuilder(
                             name,
+                            new BigInteger(127, new SecureRandom()),
+                            Date.from(now.minus(Duration.ofHours(1))),
+                            Date.from(notAfter),
                             subject,
-                            hosts,
-                            authority,
-                            now.minus(Duration.ofHours(1)),
-                            notAfter,
-                            subjectKeys.getPublic()),
-                    keys.getPrivate());
-        } catch (GeneralSecurityException e) {
+                            subjectKeys.getPublic())
+                    .addExtension(Extension.basicConstraints, true, new BasicConstraints(authority));
+            if (!hosts.isEmpty()) {
+                builder.addExtension(Extension.subjectAlternativeName, false, SelfSigned.names(hosts));
+            }
+            return new JcaX509CertificateConverter().getCertificate(builder.build(signer()));
+        } catch (GeneralSecurityException | IOException e) {
             throw new IllegalStateException(e);
         }
     }
@@ -115,21 +126,18 @@ public final class TestAuthority {
 
     /** A list of revoked certificates (RFC 5280, section 5). */
     public void writeRevocations(Path file, X509Certificate... revoked) throws IOException, GeneralSecurityException {
-        byte[] algorithm = Der.sequence(Der.oid("1.2.840.10045.4.3.2"));
-        byte[][] entries = new byte[revoked.length][];
-        for (int i = 0; i < revoked.length; i++) {
-            entries[i] = Der.sequence(Der.integer(revoked[i].getSerialNumber()), Der.time(now));
+        var list = new JcaX509v2CRLBuilder(name, Date.from(now));
+        for (X509Certificate one : revoked) {
+            list.addCRLEntry(one.getSerialNumber(), Date.from(now), 0);
         }
-        byte[] list = Der.sequence(
-                Der.integer(BigInteger.ONE),
-                algorithm,
-                certificate.getSubjectX500Principal().getEncoded(),
-                Der.time(now),
-                Der.sequence(entries));
-        Signature signer = Signature.getInstance("SHA256withECDSA");
-        signer.initSign(keys.getPrivate());
-        signer.update(list);
-        Files.writeString(
-                file, SelfSigned.pem("X509 CRL", Der.sequence(list, algorithm, Der.bitString(signer.sign()))));
+        Files.writeString(file, SelfSigned.pem("X509 CRL", list.build(signer()).getEncoded()));
+    }
+
+    private ContentSigner signer() throws GeneralSecurityException {
+        try {
+            return new JcaContentSignerBuilder("SHA256withECDSA").build(keys.getPrivate());
+        } catch (OperatorCreationException e) {
+            throw new GeneralSecurityException(e);
+        }
     }
 }

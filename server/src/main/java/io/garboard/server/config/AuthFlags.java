@@ -46,7 +46,7 @@ final class AuthFlags {
 
     /** Null for simple ones. */
     private static @Nullable SignedTokens tokens(String given, List<String> warnings) throws ConfigException {
-        if (given.equals("simple")) {
+        if (given.equals("simple") || given.startsWith("simple,")) {
             return null;
         }
         String[] parts = given.split(",", -1);
@@ -61,6 +61,8 @@ final class AuthFlags {
                 throw new ConfigException("--auth-token: \"" + parts[i] + "\" is not one option=value, or given twice");
             }
         }
+        // As in etcd, an empty value is none.
+        options.values().removeIf(String::isEmpty);
         for (String option : options.keySet()) {
             if (!OPTIONS.contains(option)) {
                 warnings.add("--auth-token: unknown option " + option + " is ignored");

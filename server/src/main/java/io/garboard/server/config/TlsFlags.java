@@ -1,6 +1,7 @@
 package io.garboard.server.config;
 
 import io.garboard.client.ListenUrl;
+import io.garboard.proxy.tls.AllowedNames;
 import io.garboard.proxy.tls.PeerTlsConfig;
 import io.garboard.proxy.tls.SelfSigned;
 import io.garboard.proxy.tls.TlsConfig;
@@ -63,13 +64,10 @@ final class TlsFlags {
     /** Null if there is no certificate to show. */
     @Nullable
     TlsConfig clients() throws ConfigException {
-        List<String> hostnames = flags.strings("client-cert-allowed-hostname");
-        if (hostnames.size() > 1) {
-            throw new ConfigException("--client-cert-allowed-hostname: this version checks one name, not " + hostnames);
-        }
+        AllowedNames allowed = new AllowedNames(List.of(), flags.strings("client-cert-allowed-hostname"));
         TlsConfig certificate =
                 certificate(Side.CLIENT, "listen-client-urls", "listen-client-http-urls", "advertise-client-urls");
-        TlsConfig tls = config(Side.CLIENT, certificate, String.join("", hostnames));
+        TlsConfig tls = config(Side.CLIENT, certificate, allowed);
         refusePublicAuthorities(
                 Side.CLIENT,
                 tls,
@@ -89,7 +87,7 @@ final class TlsFlags {
     @Nullable
     PeerTlsConfig peers() throws ConfigException {
         TlsConfig certificate = certificate(Side.PEER, "listen-peer-urls", "initial-advertise-peer-urls");
-        TlsConfig own = config(Side.PEER, certificate, "");
+        TlsConfig own = config(Side.PEER, certificate, AllowedNames.ANY);
         for (ListenUrl url : flags.urls("listen-peer-urls")) {
             if (url.scheme().isTls() && !own.hasCertificate()) {
                 throw new ConfigException("cannot listen on TLS for " + url
@@ -122,14 +120,14 @@ final class TlsFlags {
                 || !tls.allowedHostnames().isEmpty();
     }
 
-    private TlsConfig config(Side side, TlsConfig certificate, String allowedHostname) {
+    private TlsConfig config(Side side, TlsConfig certificate, AllowedNames allowed) {
         return new TlsConfig(
                 certificate.certFile(),
                 certificate.keyFile(),
                 flags.path(side.flag("trusted-ca-file")),
                 flags.bool(side.flag("client-cert-auth")),
                 flags.path(side.label.concat("-crl-file")),
-                allowedHostname,
+                allowed,
                 flags.strings("cipher-suites"),
                 version("tls-min-version", TlsVersion.TLS_1_2),
                 version("tls-max-version", TlsVersion.TLS_1_3));

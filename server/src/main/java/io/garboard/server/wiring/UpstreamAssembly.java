@@ -11,6 +11,7 @@ import io.garboard.proxy.ProxyServer;
 import io.garboard.proxy.Versions;
 import io.garboard.proxy.WarmUp;
 import io.garboard.proxy.metrics.MetricsRegistry;
+import io.garboard.proxy.tls.ClientTlsFiles;
 import io.garboard.proxy.transport.EventLoops;
 import io.garboard.server.config.UpstreamProxyConfig;
 import io.garboard.server.launch.ProxyProcess;
@@ -20,6 +21,8 @@ import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -54,6 +57,15 @@ public final class UpstreamAssembly implements ProxyProcess.Assembly {
             upstream.awaitAnswer(Long.MAX_VALUE);
             LOG.info("the upstream is etcd {}", upstream.version());
             MetricsRegistry metrics = new MetricsRegistry();
+            ScheduledExecutorService tlsTimer =
+                    Executors.newSingleThreadScheduledExecutor(task -> new Thread(task, "garboard-upstream-tls"));
+            parts.<AutoCloseable>add(tlsTimer::shutdownNow);
+            if (config.upstream().tls() instanceof ClientTlsFiles files) {
+                files.monitor(tlsTimer, metrics.meters(), "upstream");
+            }
+            if (config.successor() != null && config.successor().tls() instanceof ClientTlsFiles files) {
+                files.monitor(tlsTimer, metrics.meters(), "successor");
+            }
             SharedEncryption shared = parts.add(new SharedEncryption(upstream, config.name()));
             EncryptionWiring encryption =
                     parts.add(EncryptionWiring.start(encryptionConfig, keyServices, shared, metrics));

@@ -73,7 +73,7 @@ class ConfigFileTest {
         assertThat(tls.cipherSuites()).containsExactly("TLS_RSA_WITH_AES_128_CBC_SHA", "TLS_RSA_WITH_AES_256_CBC_SHA");
         assertThat(tls.certFile()).isEqualTo(Path.of("a.crt"));
         assertThat(tls.clientCertAuth()).isTrue();
-        assertThat(tls.clientCertAllowedHostname()).isEqualTo("h1");
+        assertThat(tls.allowed().hostnames()).containsExactly("h1");
         assertThat(member.cluster().compactHashCheckInterval()).isEqualTo(Duration.ofMinutes(1));
         assertThat(config.core().storage(directory).options()).isEqualTo(Map.of("page-size-bytes", "4096"));
         assertThat(config.warnings()).isEmpty();

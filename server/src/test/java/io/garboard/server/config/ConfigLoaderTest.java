@@ -17,6 +17,7 @@ import io.garboard.proxy.ProxyConfig;
 import io.garboard.proxy.RequestLimits;
 import io.garboard.proxy.Versions;
 import io.garboard.proxy.peer.PeerConfig;
+import io.garboard.proxy.tls.AllowedNames;
 import io.garboard.proxy.tls.TlsConfig;
 import io.garboard.proxy.tls.TlsVersion;
 import io.garboard.spi.storage.StorageConfig;
@@ -358,7 +359,7 @@ class ConfigLoaderTest {
                 null,
                 false,
                 null,
-                "",
+                AllowedNames.ANY,
                 List.of(),
                 TlsVersion.TLS_1_2,
                 TlsVersion.TLS_1_3);

@@ -1,0 +1,36 @@
+package io.garboard.proxy.tls;
+
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.util.List;
+
+/**
+ * The names that a trusted certificate must also have. An empty list allows any.
+ *
+ * @param commonNames of which its subject must have one
+ * @param hostnames of which it must be valid for one
+ */
+public record AllowedNames(List<String> commonNames, List<String> hostnames) {
+    public static final AllowedNames ANY = new AllowedNames(List.of(), List.of());
+
+    public AllowedNames {
+        commonNames = List.copyOf(commonNames);
+        hostnames = List.copyOf(hostnames);
+    }
+
+    void check(X509Certificate leaf) throws CertificateException {
+        if (!commonNames.isEmpty()) {
+            String name = CommonName.of(leaf);
+            if (name == null || !commonNames.contains(name)) {
+                throw new CertificateException("the certificate's common name is not any of " + commonNames);
+            }
+        }
+        boolean covered = hostnames.isEmpty();
+        for (String host : hostnames) {
+            covered |= CertificateHosts.covers(leaf, host);
+        }
+        if (!covered) {
+            throw new CertificateException("the certificate is not issued to any of " + hostnames);
+        }
+    }
+}

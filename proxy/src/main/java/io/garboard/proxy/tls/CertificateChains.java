@@ -1,0 +1,141 @@
+package io.garboard.proxy.tls;
+
+import java.security.GeneralSecurityException;
+import java.security.cert.CertPathBuilder;
+import java.security.cert.CertStore;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateException;
+import java.security.cert.CollectionCertStoreParameters;
+import java.security.cert.PKIXBuilderParameters;
+import java.security.cert.TrustAnchor;
+import java.security.cert.X509CertSelector;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Date;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Verifies chains by Go's rules, on the JDK's path builder. The JDK's trust manager differs both ways: it demands key usage
+ * bits of a leaf, and ignores the expiry and constraints of a trusted CA.
+ */
+final class CertificateChains {
+    /** Bounds the path search on input from strangers. */
+    private static final int MAX_CERTIFICATES = 8;
+
+    private static final String ANY_USAGE = "2.5.29.37.0";
+    private static final String NAME_CONSTRAINTS = "2.5.29.30";
+    private static final int KEY_CERT_SIGN = 5;
+
+    /** An extended key usage. */
+    enum Usage {
+        SERVER("1.3.6.1.5.5.7.3.1", "serverAuth"),
+        CLIENT("1.3.6.1.5.5.7.3.2", "clientAuth");
+
+        private final String oid;
+        private final String label;
+
+        Usage(String oid, String label) {
+            this.oid = oid;
+            this.label = label;
+        }
+    }
+
+    private CertificateChains() {}
+
+    /** The first certificate and its possible issuers, nearest first. The rest of a bundle is dropped. */
+    static List<X509Certificate> chainOfFirst(List<X509Certificate> certificates) {
+        List<X509Certificate> chain = new ArrayList<>(certificates.subList(0, 1));
+        for (int i = 0; i < chain.size(); i++) {
+            for (X509Certificate other : certificates) {
+                if (chain.size() < MAX_CERTIFICATES && mayHaveIssued(other, chain.get(i)) && !chain.contains(other)) {
+                    chain.add(other);
+                }
+            }
+        }
+        return chain;
+    }
+
+    private static boolean mayHaveIssued(X509Certificate issuer, X509Certificate certificate) {
+        return issuer.getSubjectX500Principal().equals(certificate.getIssuerX500Principal());
+    }
+
+    static void verify(List<X509Certificate> presented, List<X509Certificate> trusted, Usage usage, Instant now)
+            throws CertificateException {
+        List<X509Certificate> chain = chainOfFirst(presented);
+        X509Certificate leaf = chain.get(0);
+        check(leaf, usage, now);
+        if (trusted.contains(leaf)) {
+            return;
+        }
+        CertificateException failure = null;
+        // One by one: a renewed CA may stand beside its expired self.
+        for (X509Certificate ca : trusted) {
+            if (chain.stream().anyMatch(certificate -> mayHaveIssued(ca, certificate))) {
+                try {
+                    verifyAgainst(ca, chain, usage, now);
+                    return;
+                } catch (CertificateException e) {
+                    failure = e;
+                }
+            }
+        }
+        throw failure != null ? failure : unknownAuthority(leaf);
+    }
+
+    private static void verifyAgainst(X509Certificate ca, List<X509Certificate> chain, Usage usage, Instant now)
+            throws CertificateException {
+        check(ca, usage, now);
+        int maxPathLength = ca.getVersion() < 3 ? MAX_CERTIFICATES : ca.getBasicConstraints();
+        boolean[] keyUsage = ca.getKeyUsage();
+        if (maxPathLength < 0 || (keyUsage != null && !keyUsage[KEY_CERT_SIGN])) {
+            throw new CertificateException(ca.getSubjectX500Principal() + " is not a CA");
+        }
+        List<? extends Certificate> path;
+        try {
+            X509CertSelector target = new X509CertSelector();
+            target.setCertificate(chain.get(0));
+            PKIXBuilderParameters parameters = new PKIXBuilderParameters(Set.of(new TrustAnchor(ca, null)), target);
+            parameters.addCertStore(CertStore.getInstance("Collection", new CollectionCertStoreParameters(chain)));
+            parameters.setRevocationEnabled(false);
+            parameters.setMaxPathLength(Math.min(maxPathLength, MAX_CERTIFICATES));
+            parameters.setDate(Date.from(now));
+            path = CertPathBuilder.getInstance("PKIX")
+                    .build(parameters)
+                    .getCertPath()
+                    .getCertificates();
+        } catch (GeneralSecurityException e) {
+            // The builder gives no reason; an expired intermediate is the usual one.
+            for (X509Certificate certificate : chain) {
+                check(certificate, usage, now);
+            }
+            throw unknownAuthority(chain.get(0));
+        }
+        for (Certificate certificate : path) {
+            check((X509Certificate) certificate, usage, now);
+        }
+        if (ca.getExtensionValue(NAME_CONSTRAINTS) != null) {
+            CaNameConstraints.check(ca, chain.get(0));
+        }
+    }
+
+    private static CertificateException unknownAuthority(X509Certificate leaf) {
+        return new CertificateException("certificate signed by unknown authority " + leaf.getIssuerX500Principal()
+                + ": check the CA file and the intermediates");
+    }
+
+    private static void check(X509Certificate certificate, Usage usage, Instant now) throws CertificateException {
+        Instant from = certificate.getNotBefore().toInstant();
+        Instant until = certificate.getNotAfter().toInstant();
+        if (now.isBefore(from) || now.isAfter(until)) {
+            throw new CertificateException("certificate " + certificate.getSubjectX500Principal()
+                    + " has expired or is not yet valid (valid from " + from + " to " + until + ")");
+        }
+        List<String> usages = certificate.getExtendedKeyUsage();
+        if (usages != null && !usages.contains(usage.oid) && !usages.contains(ANY_USAGE)) {
+            throw new CertificateException("certificate " + certificate.getSubjectX500Principal()
+                    + " lacks the extended key usage " + usage.label);
+        }
+    }
+}

@@ -1,0 +1,119 @@
+package io.garboard.proxy.tls;
+
+import com.linecorp.armeria.common.TlsKeyPair;
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.handler.ssl.SslProvider;
+import io.netty.handler.ssl.SupportedCipherSuiteFilter;
+import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
+import io.netty.util.concurrent.Future;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Properties;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Chooses and sets up the TLS implementation. The default is the JDK's: Netty's BoringSSL cannot be made to accept Ed25519 or
+ * P-521 certificates.
+ */
+public final class TlsEngine {
+    private static final String ENGINE = "com.linecorp.armeria.tlsEngineType";
+
+    /** The JDK discards TLS 1.3 tickets if sessions may live longer than a week. */
+    private static final long NO_TICKETS_SECONDS = Duration.ofDays(8).toSeconds();
+
+    private TlsEngine() {}
+
+    /** To be called before the first use of TLS, when the JDK reads these properties. Idempotent. */
+    public static void initialize() {
+        Properties properties = System.getProperties();
+        properties.putIfAbsent(ENGINE, "jdk");
+        properties.putIfAbsent("jdk.tls.rejectClientInitiatedRenegotiation", "true");
+        // There is one certificate for all names, and the JDK rejects names with underscores.
+        properties.putIfAbsent("jdk.tls.server.disableExtensions", "server_name");
+        // Go sends a certificate file whole, and accepts this much.
+        properties.putIfAbsent("jdk.tls.maxHandshakeMessageSize", "262144");
+        properties.putIfAbsent("jdk.tls.maxCertificateChainLength", "256");
+    }
+
+    static SslContextBuilder server(SslContextBuilder context, TlsConfig config, @Nullable TlsKeyPair pair) {
+        return common(context, config, pair)
+                .sslProvider(
+                        "openssl".equalsIgnoreCase(System.getProperty(ENGINE)) ? SslProvider.OPENSSL : SslProvider.JDK);
+    }
+
+    /** Outgoing connections never resume, so each one verifies the server. */
+    static SslContextBuilder client(SslContextBuilder context, TlsConfig config, @Nullable TlsKeyPair pair) {
+        return common(context, config, pair).sslProvider(SslProvider.JDK).sessionTimeout(NO_TICKETS_SECONDS);
+    }
+
+    private static SslContextBuilder common(SslContextBuilder context, TlsConfig config, @Nullable TlsKeyPair pair) {
+        TlsVersion max = config.maxVersion() == null ? TlsVersion.TLS_1_3 : config.maxVersion();
+        context.protocols(EnumSet.range(config.minVersion(), max).stream()
+                .map(TlsVersion::jdkName)
+                .toList());
+        if (!config.cipherSuites().isEmpty()) {
+            context.ciphers(GoCipherSuites.enabled(config.cipherSuites()), SupportedCipherSuiteFilter.INSTANCE);
+        }
+        return pair == null ? context : context.keyManager(new TlsIdentity(pair));
+    }
+
+    /**
+     * Proves a key pair by a handshake in memory.
+     *
+     * @param listens whether it must work with a listener's engine, versions and cipher suites
+     */
+    static void prove(TlsKeyPair pair, TlsConfig config, boolean listens) throws IOException {
+        List<EmbeddedChannel> ends = List.of(new EmbeddedChannel(), new EmbeddedChannel());
+        try {
+            SslContextBuilder server =
+                    SslContextBuilder.forServer(new TlsIdentity(pair)).sslProvider(SslProvider.JDK);
+            SslContextBuilder client = SslContextBuilder.forClient()
+                    .sslProvider(SslProvider.JDK)
+                    .trustManager(InsecureTrustManagerFactory.INSTANCE);
+            var unused = begin(ends.get(0), listens ? server(server, config, pair) : server);
+            Future<?> handshake = begin(ends.get(1), listens ? client(client, config, null) : client);
+            boolean moved = true;
+            while (moved && !handshake.isDone()) {
+                moved = deliver(ends.get(1), ends.get(0)) || deliver(ends.get(0), ends.get(1));
+            }
+            if (!handshake.isSuccess()) {
+                throw new SSLException("the handshake did not finish", handshake.cause());
+            }
+        } catch (SSLException | RuntimeException e) {
+            Throwable cause = e;
+            while (cause.getCause() != null) {
+                cause = cause.getCause();
+            }
+            throw new IOException(
+                    "a TLS handshake with " + config.certFile() + " and " + config.keyFile() + " fails ("
+                            + cause.getMessage()
+                            + "): check that the key is that of the first certificate, and that the cipher suites fit its type",
+                    e);
+        } finally {
+            for (EmbeddedChannel end : ends) {
+                var unused = end.pipeline().close();
+                end.releaseOutbound();
+            }
+        }
+    }
+
+    private static Future<?> begin(EmbeddedChannel channel, SslContextBuilder context) throws SSLException {
+        SslHandler handler = context.build().newHandler(channel.alloc());
+        handler.setHandshakeTimeoutMillis(0);
+        channel.pipeline().addLast(handler);
+        return handler.handshakeFuture();
+    }
+
+    private static boolean deliver(EmbeddedChannel from, EmbeddedChannel to) {
+        Object bytes = from.readOutbound();
+        if (bytes != null) {
+            to.writeInbound(bytes);
+        }
+        return bytes != null;
+    }
+}

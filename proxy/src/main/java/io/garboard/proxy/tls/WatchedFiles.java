@@ -1,0 +1,67 @@
+package io.garboard.proxy.tls;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A value that is loaded from files again when they change, and kept when the new contents are unusable. Thread-safe. */
+final class WatchedFiles<T> {
+    private static final Logger LOG = LoggerFactory.getLogger(ReloadingTls.class);
+
+    interface Loader<T> {
+        T load(List<PemFile> files) throws IOException;
+    }
+
+    private final List<Path> paths;
+    private final Loader<T> loader;
+    private volatile T value;
+    private volatile @Nullable String failure;
+    private List<PemFile> tried;
+
+    WatchedFiles(List<Path> paths, Loader<T> loader) throws IOException {
+        this.paths = paths;
+        this.loader = loader;
+        this.tried = read(paths);
+        this.value = loader.load(tried);
+    }
+
+    private static List<PemFile> read(List<Path> paths) throws IOException {
+        List<PemFile> files = new ArrayList<>();
+        for (Path path : paths) {
+            files.add(PemFile.read(path));
+        }
+        return files;
+    }
+
+    T get() {
+        return value;
+    }
+
+    boolean hasFailed() {
+        return failure != null;
+    }
+
+    synchronized void reloadIfChanged() {
+        List<PemFile> before = tried;
+        // A file that was missing counts as changed when it is back.
+        tried = List.of();
+        try {
+            tried = read(paths);
+            if (!tried.equals(before)) {
+                value = loader.load(tried);
+                failure = null;
+                LOG.info("TLS files have changed and are in use for new connections: {}", paths);
+            }
+        } catch (IOException | RuntimeException e) {
+            String reason = String.valueOf(e.getMessage());
+            if (!reason.equals(failure)) {
+                failure = reason;
+                LOG.error("TLS files have changed but cannot be used; the old ones stay in use: {}", reason);
+            }
+        }
+    }
+}

@@ -1,0 +1,72 @@
+package io.garboard.proxy.tls;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.linecorp.armeria.common.TlsKeyPair;
+import java.io.IOException;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class PemFileTest {
+    private final TlsKeyPair pair = new TestAuthority("ca").issue("leaf");
+    private final String key = SelfSigned.pem("PRIVATE KEY", pair.privateKey().getEncoded());
+
+    @TempDir
+    Path dir;
+
+    private String certificate() throws Exception {
+        return SelfSigned.pem("CERTIFICATE", pair.certificateChain().get(0).getEncoded());
+    }
+
+    private PemFile file(String text, Charset charset) throws IOException {
+        return PemFile.read(Files.writeString(dir.resolve("file.pem"), text, charset));
+    }
+
+    @Test
+    void aFileIsReadHoweverItWasSaved() throws Exception {
+        String both = key + certificate();
+        for (String text : List.of(
+                both,
+                "\ufeff" + both,
+                both.replace("\n", "\r\n"),
+                both.replace("\n", "\r"),
+                both.strip(),
+                both.indent(4),
+                key.strip() + certificate(),
+                "Bag Attributes\n" + both + "the end")) {
+            for (Charset charset : List.of(UTF_8, StandardCharsets.UTF_16LE)) {
+                assertThat(file(text, charset).certificates()).isEqualTo(pair.certificateChain());
+                assertThat(file(text, charset).privateKey()).isEqualTo(pair.privateKey());
+            }
+        }
+    }
+
+    @Test
+    void aCommentedOutCertificateIsNotRead() throws Exception {
+        assertThat(file(certificate().replaceAll("(?m)^", "# ") + certificate(), UTF_8)
+                        .certificates())
+                .hasSize(1);
+    }
+
+    @Test
+    void errorsNameTheFileAndTheCause() throws Exception {
+        PemFile cut = file(certificate() + certificate().substring(0, 100), UTF_8);
+        assertThatThrownBy(cut::certificates).hasMessageContaining("file.pem is truncated");
+        assertThatThrownBy(cut::privateKey).hasMessageContaining("no private key in");
+        assertThatThrownBy(file(key, UTF_8)::certificates).hasMessageContaining("no certificate in");
+        assertThatThrownBy(file("", UTF_8)::revokedSerials).hasMessageContaining("no valid CRL in");
+        assertThatThrownBy(file(key.replace("PRIVATE", "ENCRYPTED PRIVATE"), UTF_8)::privateKey)
+                .hasMessageContaining("passphrase");
+        assertThatThrownBy(file(SelfSigned.pem("EC PRIVATE KEY", new byte[40]), UTF_8)::privateKey)
+                .hasMessageContaining("cannot parse the private key");
+        assertThatThrownBy(() -> PemFile.read(dir.resolve("none")))
+                .hasMessageEndingWith("none: no such file or directory");
+    }
+}

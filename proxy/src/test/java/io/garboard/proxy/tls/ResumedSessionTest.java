@@ -1,0 +1,203 @@
+package io.garboard.proxy.tls;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.linecorp.armeria.client.ClientFactory;
+import com.linecorp.armeria.client.ClientFactoryBuilder;
+import com.linecorp.armeria.client.WebClient;
+import com.linecorp.armeria.common.HttpData;
+import com.linecorp.armeria.common.HttpMethod;
+import com.linecorp.armeria.common.HttpRequest;
+import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.MediaType;
+import com.linecorp.armeria.common.TlsKeyPair;
+import com.linecorp.armeria.server.Server;
+import com.linecorp.armeria.server.ServerBuilder;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.security.cert.CertificateException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Whoever loses trust cannot come back on an earlier TLS session. All listeners get their TLS this way. */
+@ParameterizedClass
+@EnumSource(TlsVersion.class)
+class ResumedSessionTest {
+    enum Loss {
+        REVOKED,
+        REVOKED_BESIDE_A_BROKEN_KEY,
+        CA_REMOVED,
+        EXPIRED
+    }
+
+    private final TlsVersion version;
+    private final TestAuthority ca = new TestAuthority("ca");
+    private final TlsKeyPair pair = ca.issue("member", "127.0.0.1");
+    private final AtomicReference<Instant> now = new AtomicReference<>(Instant.now());
+
+    @TempDir
+    Path dir;
+
+    ResumedSessionTest(TlsVersion version) {
+        this.version = version;
+    }
+
+    private ReloadingTls load(boolean listens, InstantSource clock) throws Exception {
+        TestAuthority.writePair(pair, dir.resolve("cert"), dir.resolve("key"));
+        ca.writeCertificate(dir.resolve("ca"));
+        ca.writeRevocations(dir.resolve("crl"));
+        TlsConfig config = new TlsConfig(
+                dir.resolve("cert"),
+                dir.resolve("key"),
+                dir.resolve("ca"),
+                true,
+                dir.resolve("crl"),
+                AllowedNames.ANY,
+                List.of(),
+                version,
+                version);
+        return new ReloadingTls(config, AllowedNames.ANY, listens, clock);
+    }
+
+    private static Server serve(ReloadingTls tls) {
+        ServerBuilder builder = Server.builder()
+                .https(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+                .service(
+                        "/",
+                        (ctx, request) -> HttpResponse.of("since "
+                                + Objects.requireNonNull(ctx.sslSession()).getCreationTime() + "\n"));
+        tls.configure(builder);
+        Server server = builder.build();
+        server.start().join();
+        return server;
+    }
+
+    private void lose(Loss loss, ReloadingTls tls) throws Exception {
+        switch (loss) {
+            case REVOKED, REVOKED_BESIDE_A_BROKEN_KEY ->
+                ca.writeRevocations(dir.resolve("crl"), pair.certificateChain().get(0));
+            case CA_REMOVED -> new TestAuthority("other").writeCertificate(dir.resolve("ca"));
+            case EXPIRED -> now.set(Instant.now().plus(Duration.ofDays(1)));
+        }
+        if (loss == Loss.REVOKED_BESIDE_A_BROKEN_KEY) {
+            Files.writeString(dir.resolve("key"), "");
+        }
+        tls.reloadIfChanged();
+    }
+
+    /** When the server's session began, or "refused". */
+    private static String ask(Socket socket) {
+        try {
+            socket.getOutputStream().write("GET / HTTP/1.1\r\nHost: a\r\n\r\n".getBytes(UTF_8));
+            return new BufferedReader(new InputStreamReader(socket.getInputStream(), UTF_8))
+                    .lines()
+                    .filter(line -> line.startsWith("since"))
+                    .findFirst()
+                    .orElse("refused");
+        } catch (IOException | UncheckedIOException e) {
+            return "refused";
+        }
+    }
+
+    private static Socket connect(SSLContext client, Server server) throws IOException {
+        return client.getSocketFactory().createSocket("127.0.0.1", server.activeLocalPort());
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aClientIsVerifiedAgain(Loss loss) throws Exception {
+        ReloadingTls tls = load(true, now::get);
+        SSLContext client = SSLContext.getInstance("TLS");
+        client.init(
+                new KeyManager[] {new TlsIdentity(pair)},
+                InsecureTrustManagerFactory.INSTANCE.getTrustManagers(),
+                null);
+        Server server = serve(tls);
+        try (Socket first = connect(client, server);
+                Socket second = connect(client, server);
+                Socket third = connect(client, server)) {
+            assertThat(ask(first))
+                    .as("the session is resumed")
+                    .startsWith("since")
+                    .isEqualTo(ask(second));
+            lose(loss, tls);
+            assertThat(ask(third)).isEqualTo("refused");
+        } finally {
+            var unused = server.closeAsync();
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aServerIsVerifiedAgain(Loss loss) throws Exception {
+        Server server = serve(load(true, InstantSource.system()));
+        ReloadingTls tls = load(false, now::get);
+        ClientFactoryBuilder builder = ClientFactory.builder();
+        tls.configure(builder, true);
+        try (ClientFactory factory = builder.build()) {
+            WebClient client = WebClient.builder("h1://127.0.0.1:" + server.activeLocalPort())
+                    .factory(factory)
+                    .build();
+            // An unfinished request keeps its connection, and so the session cache, in use.
+            var unfinished = HttpRequest.streaming(HttpMethod.POST, "/");
+            client.prepare()
+                    .post("/")
+                    .content(MediaType.PLAIN_TEXT, unfinished.map(HttpData.class::cast))
+                    .requestAutoAbortDelayMillis(-1)
+                    .execute()
+                    .aggregate()
+                    .join();
+            lose(loss, tls);
+            assertThatThrownBy(() -> client.get("/").aggregate().join())
+                    .hasRootCauseInstanceOf(CertificateException.class);
+        } finally {
+            var unused = server.closeAsync();
+        }
+    }
+
+    @Test
+    void aBadReloadIsReportedUntilItIsMended() throws Exception {
+        ReloadingTls tls = load(true, now::get);
+        MeterRegistry meters = new SimpleMeterRegistry();
+        tls.register(meters, "client");
+        Gauge failed = meters.get("garboard_tls_reload_failed").gauge();
+        TestAuthority.writePair(ca.issue("other"), dir.resolve("cert"), dir.resolve("elsewhere"));
+        tls.reloadIfChanged();
+        tls.reloadIfChanged();
+        assertThat(failed.value()).isOne();
+        assertThat(Objects.requireNonNull(tls.keyPair("")).certificateChain()).isEqualTo(pair.certificateChain());
+        Files.move(dir.resolve("elsewhere"), dir.resolve("key"), StandardCopyOption.REPLACE_EXISTING);
+        tls.reloadIfChanged();
+        assertThat(failed.value()).isZero();
+        assertThat(meters.get("garboard_tls_expiry_timestamp_seconds")
+                        .tag("file", "ca")
+                        .gauge()
+                        .value())
+                .isEqualTo((double) ca.certificate().getNotAfter().toInstant().getEpochSecond());
+    }
+}
