@@ -113,12 +113,11 @@ abstract class LineEncoder extends EncoderBase<ILoggingEvent> {
                     .append('\t')
                     .append(caller(event))
                     .append('\t')
-                    .append(event.getFormattedMessage());
+                    .append(Printable.escape(String.valueOf(event.getFormattedMessage())));
             appendPairs(out, event);
-            String trace = stackTrace(event);
-            if (!trace.isEmpty()) {
-                out.append('\n').append(trace.stripTrailing());
-            }
+            // Indented, so that a newline in an exception's message cannot forge a log entry.
+            stackTrace(event).lines().forEach(line -> out.append("\n\t")
+                    .append(Printable.escape(line.replace("\t", "    "))));
         }
 
         private static void appendPairs(StringBuilder out, ILoggingEvent event) {
@@ -165,7 +164,8 @@ abstract class LineEncoder extends EncoderBase<ILoggingEvent> {
 
         private static void string(StringBuilder out, String text) {
             out.append('"');
-            JsonStringEncoder.getInstance().quoteAsString(text, out);
+            out.append(
+                    Printable.escape(new String(JsonStringEncoder.getInstance().quoteAsString(text))));
             out.append('"');
         }
     }

@@ -55,7 +55,7 @@ class LineEncoderTest {
     @Test
     void consoleLinesAreForPeople() {
         assertThat(encode(new LineEncoder.Console(), event))
-                .isEqualTo("2026-01-02T03:04:05.678901Z\twarn\tnode/RaftNode\tslow \"apply\" of x\\y\n\t"
+                .isEqualTo("2026-01-02T03:04:05.678901Z\twarn\tnode/RaftNode\tslow \"apply\" of x\\y\\n\t"
                         + "{\"member\":\"8e9e05c5\"}\n");
     }
 
@@ -69,5 +69,23 @@ class LineEncoderTest {
                         })
                         .toList())
                 .containsExactly("debug", "debug", "info", "error");
+    }
+
+    @Test
+    void usersTextStaysTextInEveryFormat() {
+        for (int c : new int[] {0, 7, '\n', '\r', 0x1b, 0x7f, 0x85, 0x9b, 0x61c, 0x200f, 0x2028, 0x202e, 0x2066}) {
+            String text = (char) c + "forged";
+            LoggingEvent hostile = new LoggingEvent();
+            hostile.setLoggerName("test");
+            hostile.setLevel(Level.WARN);
+            hostile.setMessage("größe" + text);
+            hostile.setMDCPropertyMap(Map.of(text, text));
+            hostile.setKeyValuePairs(List.of(new KeyValuePair("key", text)));
+            hostile.setThrowableProxy(new ThrowableProxy(new IllegalStateException(text)));
+            assertThat(List.of(new LineEncoder.Json(), new LineEncoder.Console()))
+                    .allSatisfy(encoder -> assertThat(encode(encoder, hostile))
+                            .contains("größe\\")
+                            .doesNotContain(text));
+        }
     }
 }
