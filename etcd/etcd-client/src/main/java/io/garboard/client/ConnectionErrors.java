@@ -14,6 +14,12 @@ final class ConnectionErrors {
 
     private ConnectionErrors() {}
 
+    /** Once a request was {@code sent}, the handshakes have succeeded and advice on TLS would mislead. */
+    static String describe(Status failure, boolean sent) {
+        String text = describe(failure);
+        return sent && text.equals(CLOSED) ? "the connection was lost; check the server's log and retry" : text;
+    }
+
     static String describe(Status failure) {
         Throwable root = null;
         boolean tls = false;
@@ -28,14 +34,17 @@ final class ConnectionErrors {
         if (root instanceof NotSslRecordException) {
             return "the server does not use TLS on this port; use http";
         }
-        if (root instanceof FileNotFoundException) {
-            return "no such socket";
+        if (root instanceof FileNotFoundException || (text != null && text.contains("No such file"))) {
+            return "no such socket; check the path and that the server is running";
         }
         if (text == null
                 || text.startsWith("Network closed")
                 || text.contains("Connection reset")
                 || text.contains("Broken pipe")) {
             return CLOSED;
+        }
+        if (text.contains("Connection refused")) {
+            return "connection refused; check the address and that the server is running";
         }
         if (root instanceof Http2Exception) {
             return "the server does not speak gRPC here; check the port, and whether it needs https";

@@ -124,7 +124,7 @@ final class GrpcCall extends ClientCall.Listener<byte[]> implements UpstreamCall
         connection.forget(this);
         if (!ended) {
             ended = true;
-            listener.ended(answered ? status : connection.lost(status), !sent);
+            listener.ended(answered ? status : connection.lost(status, sent), !sent);
         }
     }
 

@@ -57,9 +57,16 @@ final class GrpcConnection implements UpstreamConnection {
         } else {
             builder.usePlaintext();
         }
+        if (!config.keepalive().time().isZero()) {
+            builder.keepAliveTime(config.keepalive().time().toNanos(), TimeUnit.NANOSECONDS)
+                    .keepAliveTimeout(config.keepalive().timeout().toNanos(), TimeUnit.NANOSECONDS);
+        }
+        long dialMillis = config.dialTimeout().toMillis();
+        // Half, so that an unreachable address leaves time for the host's next one.
+        int connectMillis = (int) Math.min(Integer.MAX_VALUE, Math.max(CONNECT_MILLIS, dialMillis / 2));
         channel = builder.eventLoopGroup(loop)
                 .executor(this::execute)
-                .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)
+                .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, connectMillis)
                 .withOption(ChannelOption.ALLOCATOR, ByteBufAllocator.DEFAULT)
                 .flowControlWindow(STREAM_WINDOW_BYTES)
                 .maxInboundMessageSize(Integer.MAX_VALUE)
@@ -67,7 +74,6 @@ final class GrpcConnection implements UpstreamConnection {
                 .userAgent("garboard-proxy")
                 .build();
         watch(ConnectivityState.IDLE);
-        long dialMillis = config.dialTimeout().toMillis();
         var unused = loop.schedule(
                 () -> {
                     if (!ready) {
@@ -85,7 +91,12 @@ final class GrpcConnection implements UpstreamConnection {
                 ready = state == ConnectivityState.READY;
                 watch(state);
             } else if (isUsable()) {
-                channel.shutdown();
+                if (ready) {
+                    channel.shutdown();
+                } else {
+                    // A unix socket fails within the start of the first call, which must still hear the cause.
+                    loop.execute(channel::shutdown);
+                }
                 var unused =
                         loop.schedule(() -> close("the server closed the connection"), DRAIN_SECONDS, TimeUnit.SECONDS);
             }
@@ -135,9 +146,9 @@ final class GrpcConnection implements UpstreamConnection {
     }
 
     /** Any transport failure is UNAVAILABLE, which etcd's clients retry. */
-    Status lost(Status failure) {
+    Status lost(Status failure, boolean sent) {
         return Status.UNAVAILABLE.withDescription(
-                closeReason != null ? closeReason : ConnectionErrors.describe(failure));
+                closeReason != null ? closeReason : ConnectionErrors.describe(failure, sent));
     }
 
     @Override

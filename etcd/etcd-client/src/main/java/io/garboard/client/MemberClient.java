@@ -61,13 +61,23 @@ public final class MemberClient implements AutoCloseable {
         private final transient Status status;
 
         CallException(Status status) {
-            super(Objects.requireNonNullElse(
-                    status.getDescription(), status.getCode().name()));
+            super(describe(status));
             this.status = status;
         }
 
-        public boolean isUnimplemented() {
-            return status.getCode() == Status.Code.UNIMPLEMENTED;
+        private static String describe(Status status) {
+            if (status.getCode() == Status.Code.UNIMPLEMENTED) {
+                return "the server does not support this request; use the client URL of a Garboard member of this version";
+            }
+            String text = Objects.requireNonNullElse(
+                    status.getDescription(), status.getCode().name());
+            return text.endsWith("user name is empty") ? text + "; authentication is enabled, so give --user" : text;
+        }
+
+        /** False if the server has the service and lacks only the method, as an older version does. */
+        public boolean isUnknownService() {
+            return status.getCode() == Status.Code.UNIMPLEMENTED
+                    && String.valueOf(status.getDescription()).startsWith("unknown service");
         }
 
         EtcdError error() {

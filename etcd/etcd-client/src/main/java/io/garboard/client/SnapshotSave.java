@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
@@ -25,6 +26,9 @@ public final class SnapshotSave {
      * @throws IOException if the member refuses, or the file cannot be written
      */
     public static void run(MemberClient member, Path file, LongConsumer leftBytes) throws IOException {
+        if (Files.isDirectory(file, LinkOption.NOFOLLOW_LINKS)) {
+            throw new IOException(file + " is a directory; give the name of a file");
+        }
         Path part = file.resolveSibling(file.getFileName() + ".part");
         Files.deleteIfExists(part);
         Files.createFile(part, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
@@ -42,10 +46,20 @@ public final class SnapshotSave {
             }
             Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
             done = true;
+            syncDirectoryOf(file);
         } finally {
             if (!done) {
                 Files.deleteIfExists(part);
             }
+        }
+    }
+
+    /** Without it, a power loss can undo the rename. */
+    private static void syncDirectoryOf(Path file) {
+        try (FileChannel directory = FileChannel.open(file.toAbsolutePath().resolveSibling("."))) {
+            directory.force(true);
+        } catch (IOException e) {
+            // Write-only directories and some network file systems do not allow it. The snapshot is complete.
         }
     }
 }

@@ -11,14 +11,26 @@ import org.jspecify.annotations.Nullable;
  * @param tls what is shown to it, and who may sign its certificates; those of the system if nobody is named
  * @param user in whose name it is asked what no client asks for, where authentication is on; null for nobody
  * @param dialTimeout for name resolution, connecting and the handshakes at one endpoint
+ * @param keepalive applies to {@link MemberClient} only
  */
 public record UpstreamConfig(
-        List<ListenUrl> endpoints, ClientTls tls, @Nullable User user, Duration dialTimeout) {
+        List<ListenUrl> endpoints, ClientTls tls, @Nullable User user, Duration dialTimeout, Keepalive keepalive) {
     public static final Duration DEFAULT_DIAL_TIMEOUT = Duration.ofSeconds(10);
 
     public UpstreamConfig(List<ListenUrl> endpoints, ClientTls tls, @Nullable User user) {
         this(endpoints, tls, user, DEFAULT_DIAL_TIMEOUT);
     }
+
+    public UpstreamConfig(List<ListenUrl> endpoints, ClientTls tls, @Nullable User user, Duration dialTimeout) {
+        this(endpoints, tls, user, dialTimeout, new Keepalive(Duration.ZERO, Duration.ZERO));
+    }
+
+    public UpstreamConfig with(Keepalive pings) {
+        return new UpstreamConfig(endpoints, tls, user, dialTimeout, pings);
+    }
+
+    /** HTTP/2 pings after {@code time} of silence; none if that is zero. */
+    public record Keepalive(Duration time, Duration timeout) {}
 
     /** A user with the password. */
     public record User(String name, String password) {

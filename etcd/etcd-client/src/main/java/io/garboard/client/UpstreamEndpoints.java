@@ -200,6 +200,10 @@ final class UpstreamEndpoints {
             } catch (IOException e) {
                 attempt.ended(Status.UNAVAILABLE.withDescription("TLS: " + e.getMessage()), true);
                 return;
+            } catch (IllegalArgumentException e) {
+                // Thrown into the event loop, it would leave the caller waiting for ever.
+                attempt.ended(Status.UNAVAILABLE.withDescription("invalid endpoint: " + e.getMessage()), true);
+                return;
             }
             connection.call(attempt.opening, attempt, attempt::begun);
         }
