@@ -80,6 +80,15 @@ public final class KeyringAdminService {
         }
     }
 
+    /** The same report as a JSON object. */
+    public String statusJson() throws KeyringChangeException {
+        try {
+            return report.json();
+        } catch (InterruptedException e) {
+            throw stopping();
+        }
+    }
+
     /** Wraps the keyring with the key service's current key. Says what was done. */
     public String rotateKek() throws KeyringChangeException {
         Keyring changed = repeat(this::rewrap);

@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * {@code garboard.keyring.v1.Keyring}: Status, RotateKek and RotateDek, see {@link TextMethods}. For callers with
- * {@link Role#KEYRING_ADMINISTRATOR}. The calls wait for the key service, so they run on the threads for that.
+ * {@code garboard.keyring.v1.Keyring}: Status, StatusJson, RotateKek and RotateDek, see {@link TextMethods}. For
+ * callers with {@link Role#KEYRING_ADMINISTRATOR}. The calls wait for the key service, so they run on the threads for that.
  */
 public final class KeyringRequests {
 
@@ -32,6 +32,7 @@ public final class KeyringRequests {
 
     static void bind(Methods methods, KeyringAdminService keyring) {
         bind(methods, "Status", keyring::status);
+        bind(methods, "StatusJson", keyring::statusJson);
         bind(methods, "RotateKek", keyring::rotateKek);
         bind(methods, "RotateDek", keyring::rotateDek);
     }
@@ -54,7 +55,7 @@ public final class KeyringRequests {
                                     + " is not among the administrators of the encryption config"));
             return false;
         }
-        if (!method.equals("Status")) {
+        if (!method.startsWith("Status")) {
             LOG.info("keyring {}: certificate={}", method, caller.name());
         }
         return true;
