@@ -23,6 +23,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.MessageDigest;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -117,7 +118,7 @@ public final class SavedState implements Closeable {
         long[] revision = new long[1];
         KeyValueRow fields = new KeyValueRow();
         if (!database.buckets().contains(Tables.KEY.name())) {
-            throw new IOException(path + " is no state of an etcd: it has no bucket " + Tables.KEY.name());
+            throw new IOException(path + " is not an etcd snapshot: it has no bucket " + Tables.KEY.name());
         }
         for (String bucket : database.buckets()) {
             crc.update(bucket.getBytes(US_ASCII));
@@ -132,6 +133,21 @@ public final class SavedState implements Closeable {
             });
         }
         return new Summary((int) crc.getValue(), revision[0], rows[0], database.sizeBytes());
+    }
+
+    /** Counts the keys that exist at the last revision. Not part of {@link #check}, since it holds them all in memory. */
+    public long liveKeys() throws IOException {
+        Set<ByteString> live = new HashSet<>();
+        KeyValueRow fields = new KeyValueRow();
+        database.read(Tables.KEY.name(), (key, value) -> {
+            var unused = revision(fields, key, bytes(value));
+            if (Revision.isTombstone(key)) {
+                live.remove(ByteString.copyFrom(fields.key()));
+            } else {
+                live.add(ByteString.copyFrom(fields.key()));
+            }
+        });
+        return live.size();
     }
 
     private long revision(KeyValueRow fields, byte[] key, byte[] value) throws IOException {
