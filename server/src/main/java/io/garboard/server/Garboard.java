@@ -10,6 +10,7 @@ import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.proxy.tls.ClientTlsFiles;
 import io.garboard.proxy.tls.TlsConfig;
 import io.garboard.server.command.Commands;
+import io.garboard.server.command.ErrorText;
 import io.garboard.server.command.ServerHelp;
 import io.garboard.server.config.ConfigException;
 import io.garboard.server.config.ConfigLoader;
@@ -21,6 +22,7 @@ import io.garboard.server.launch.ProxyProcess;
 import io.garboard.server.launch.ServerProcess;
 import io.garboard.server.launch.UnsafeMemoryAccess;
 import io.garboard.server.launch.Version;
+import io.garboard.server.logging.Printable;
 import io.garboard.server.wiring.MemberAssembly;
 import io.garboard.server.wiring.UpstreamAssembly;
 import java.io.IOException;
@@ -31,6 +33,7 @@ import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.logging.LogManager;
 
 /**
  * The program's main. Its first argument says under which name it runs: {@code server} for {@code garboard server},
@@ -66,7 +69,11 @@ public final class Garboard {
             case "proxy" -> proxy(rest, environment);
             case "rehearse" -> rehearse(rest);
             case "--version", "-version" -> print(Version.current().text());
-            default -> Commands.run(arguments, out, err);
+            default -> {
+                // grpc-java would log stack traces beside the command's own error.
+                LogManager.getLogManager().reset();
+                yield Commands.run(arguments, environment, out, err);
+            }
         };
     }
 
@@ -195,12 +202,12 @@ public final class Garboard {
     }
 
     private int configError(ConfigException e) {
-        err.println("garboard: " + e.getMessage());
+        err.println("garboard: " + ErrorText.of(e));
         return ExitCode.START_FAILED;
     }
 
     private int usageError(String message, String usage) {
-        err.println(message);
+        err.println(Printable.escape(message));
         err.print(usage);
         err.flush();
         return ExitCode.USAGE;

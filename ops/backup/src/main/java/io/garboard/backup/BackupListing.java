@@ -9,17 +9,37 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** The output of {@code garboard backup list}: a line for each range of revisions that can be restored. */
 public final class BackupListing {
     private BackupListing() {}
 
-    /** Prints the ranges, oldest history first. {@code warnings} hears of gaps that hide a history's newest state. */
-    public static void print(
+    /** Revisions without a gap. {@code tested} is the newest test restore, and {@code keys} encrypt the files. */
+    public record Range(
+            BackupFile first,
+            BackupFile last,
+            @Nullable Proof tested,
+            List<String> keys,
+            String timeline,
+            boolean replaced) {
+        public String describe() {
+            return "revisions " + first.revision() + " to " + last.revision() + " of cluster "
+                    + Long.toHexString(first.history().clusterId()) + ", from " + first.time() + " to " + last.time()
+                    + (tested == null
+                            ? ", never tested"
+                            : ", tested up to " + tested.revision() + " on " + tested.time())
+                    + (keys.isEmpty() ? "" : ", with " + String.join(" and ", keys))
+                    + ", timeline " + timeline + (replaced ? " (replaced)" : "");
+        }
+    }
+
+    /** Reports the ranges, oldest history first. {@code warnings} hears of gaps that hide a history's newest state. */
+    public static void list(
             BackupStore store,
             Catalog catalog,
             List<BackupHistory> wanted,
-            Consumer<String> lines,
+            Consumer<Range> found,
             Consumer<String> warnings) {
         List<BackupHistory> histories = new ArrayList<>(wanted);
         Collections.reverse(histories);
@@ -28,8 +48,13 @@ public final class BackupListing {
         for (BackupHistory history : histories) {
             boolean isHead = heads.contains(history.timeline());
             for (BackupHistory range : ranges(history)) {
-                lines.accept(describe(range) + keys(store, range, warnings) + ", timeline " + history.timeline()
-                        + (isHead ? "" : " (replaced)"));
+                found.accept(new Range(
+                        range.files().get(0),
+                        range.last(),
+                        range.newestProof().orElse(null),
+                        keys(store, range, warnings),
+                        history.timeline(),
+                        !isHead));
             }
             try {
                 var unused = new RestoreTarget.Newest().plan(history);
@@ -55,17 +80,7 @@ public final class BackupListing {
         return ranges;
     }
 
-    private static String describe(BackupHistory range) {
-        BackupFile first = range.files().get(0);
-        return "revisions " + first.revision() + " to " + range.last().revision() + " of cluster "
-                + Long.toHexString(first.history().clusterId()) + ", from " + first.time() + " to "
-                + range.last().time()
-                + range.newestProof()
-                        .map(proof -> ", tested up to " + proof.revision() + " on " + proof.time())
-                        .orElse(", never tested");
-    }
-
-    private static String keys(BackupStore store, BackupHistory range, Consumer<String> warnings) {
+    private static List<String> keys(BackupStore store, BackupHistory range, Consumer<String> warnings) {
         Set<String> keys = new LinkedHashSet<>();
         if (store instanceof EncryptedStore encrypted) {
             for (BackupFile file : KeySamples.of(range.files())) {
@@ -76,6 +91,6 @@ public final class BackupListing {
                 }
             }
         }
-        return keys.isEmpty() ? "" : ", with " + String.join(" and ", keys);
+        return List.copyOf(keys);
     }
 }

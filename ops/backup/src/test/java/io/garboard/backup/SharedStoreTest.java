@@ -134,7 +134,12 @@ class SharedStoreTest {
         List<String> lines = new ArrayList<>();
         List<String> warnings = new ArrayList<>();
         try (BackupStore store = new EncryptedStore(files, "local", SteppedCluster.keyService(path))) {
-            BackupListing.print(store, Catalog.read(store), Catalog.read(store).histories(), lines::add, warnings::add);
+            BackupListing.list(
+                    store,
+                    Catalog.read(store),
+                    Catalog.read(store).histories(),
+                    range -> lines.add(range.describe()),
+                    warnings::add);
         }
         assertThat(lines)
                 .singleElement()

@@ -1,5 +1,7 @@
 package io.garboard.server.command;
 
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.garboard.backup.BackupConfig;
 import io.garboard.backup.BackupFile;
 import io.garboard.backup.BackupHistory;
@@ -18,7 +20,6 @@ import io.garboard.server.plugin.OtherProviders;
 import io.garboard.server.wiring.BackupRestoration;
 import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
@@ -33,21 +34,15 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /** {@code garboard backup …}: what is in a store that servers keep up to date with {@code --backup-config}. */
-@Command(name = "backup", description = "Look after the backups that a server makes, and make a new cluster of them.")
+@Command(name = "backup", description = "List, verify and restore automatic backups.")
 final class BackupCommand {
 
     private static final String ENCRYPTED = ": it has encrypted files, so name their keyService in the configuration";
-    private static final String PLUGINS = "Where a third party's store or key service is.";
+    private static final String PLUGINS = "Directory of backup store and key service plugins.";
 
     @Spec
     @SuppressWarnings("NullAway.Init") // picocli sets it
     private CommandSpec spec;
-
-    private final PrintWriter out;
-
-    BackupCommand(PrintWriter out) {
-        this.out = out;
-    }
 
     /** Where the store is. */
     static final class StoreFlags {
@@ -56,14 +51,14 @@ final class BackupCommand {
                 names = "--backup-config",
                 paramLabel = "FILE",
                 required = true,
-                description = "The server's, which says where the store is.")
+                description = "The server's backup config, which names the store.")
         @SuppressWarnings("NullAway.Init") // picocli sets it
         private Path config;
 
         @Option(
                 names = "--cluster",
                 paramLabel = "ID",
-                description = "Of which cluster, if the store has several; garboard backup list tells their ids.")
+                description = "The cluster, if the store has several; garboard backup list prints their IDs.")
         private @Nullable String cluster;
 
         @Option(
@@ -97,39 +92,57 @@ final class BackupCommand {
             return timeline == null ? catalog.heads() : List.of(catalog.find(timeline));
         }
 
+        private BackupConfig read(BackupProviders providers) throws IOException {
+            try {
+                return BackupConfig.read(config, providers);
+            } catch (IOException e) {
+                String text = ErrorText.of(e);
+                throw new IOException(text.contains(config.toString()) ? text : config + ": " + text, e);
+            }
+        }
+
         BackupStore open(@Nullable Path pluginDir) throws IOException {
             try {
                 BackupProviders providers = OtherProviders.backups(pluginDir);
-                return providers.open(BackupConfig.read(config, providers));
+                return providers.open(read(providers));
             } catch (ConfigException e) {
                 throw new IOException(e.getMessage(), e);
             }
         }
     }
 
-    @Command(description = "Say what can be restored.")
+    @Command(description = "List the revisions and times that can be restored.")
     void list(
+            @Mixin Output output,
             @Mixin StoreFlags flags,
             @Option(names = "--plugin-dir", paramLabel = "DIR", description = PLUGINS) @Nullable Path pluginDir)
             throws IOException {
         try (BackupStore store = flags.open(pluginDir)) {
             Catalog catalog = Catalog.read(store);
-            BackupListing.print(store, catalog, flags.listed(catalog), out::println, this::warn);
+            ObjectNode json = Output.object();
+            ArrayNode ranges = json.putArray("ranges");
+            BackupListing.list(
+                    store,
+                    catalog,
+                    flags.listed(catalog),
+                    range -> {
+                        output.line(range.describe());
+                        ranges.add(BackupJson.of(range));
+                    },
+                    output::warn);
             if (catalog.files().stream().noneMatch(BackupFile::isFull)) {
-                out.println("nothing can be restored" + (isEncrypted(store) ? ENCRYPTED : ""));
+                boolean encrypted = isEncrypted(store);
+                output.line("nothing can be restored" + (encrypted ? ENCRYPTED : ""));
+                json.put("needsKeyService", encrypted);
             }
+            output.json(json);
         }
     }
 
-    private void warn(String text) {
-        out.flush();
-        spec.commandLine().getErr().println("warning: " + text);
-    }
-
-    private void report(ChainReader.Result result) {
-        result.plan().warnings().forEach(this::warn);
+    private static void report(Output output, ChainReader.Result result) {
+        result.plan().warnings().forEach(output::warn);
         if (!result.neededKeys().isEmpty()) {
-            out.println("encrypted values need --encryption-config with " + String.join(" and ", result.neededKeys()));
+            output.line("encrypted values need --encryption-config with " + String.join(" and ", result.neededKeys()));
         }
     }
 
@@ -137,6 +150,7 @@ final class BackupCommand {
             description =
                     "Declare the history of --timeline obsolete, such as a restore drill's. Restores stop offering it, and retention deletes it in time.")
     void supersede(
+            @Mixin Output output,
             @Mixin StoreFlags flags,
             @Option(
                             names = "--by",
@@ -158,29 +172,34 @@ final class BackupCommand {
                 throw new IOException("--by must name another history that is not replaced: see garboard backup list");
             }
             TimelineLink.replacing(old, current.timeline(), Instant.now()).writeTo(store);
-            out.println("superseded " + old.describe());
+            output.result(
+                    "superseded " + old.describe(),
+                    Output.object().put("superseded", old.timeline()).put("by", current.timeline()));
         }
     }
 
     @Command(
-            description =
-                    "Have the server save everything now, and wait until the store has it. Give the endpoints of all"
-                            + " members: one of them saves.")
-    void now(@Mixin MemberConnection member) throws IOException {
+            description = "Take a full backup and wait until it is stored. Give the endpoints of all members: only"
+                    + " one of them takes backups.")
+    void now(@Mixin Output output, @Mixin MemberConnection member) throws IOException {
         List<String> refusals = new ArrayList<>();
         for (String endpoint : member.endpoints()) {
             try (MemberClient client = member.open(endpoint)) {
-                out.println(client.text(BackupRequests.NOW));
+                String saved = output.await(() -> client.text(BackupRequests.NOW));
+                output.result(
+                        saved,
+                        Output.object().put("endpoint", endpoint).put("file", saved.replaceFirst("^saved: ", "")));
                 return;
             } catch (IOException e) {
-                refusals.add(endpoint + ": " + e.getMessage());
+                refusals.add(endpoint + ": " + ErrorText.of(e));
             }
         }
         throw new IOException(String.join("; ", refusals));
     }
 
-    @Command(description = "Read all that the newest revision takes, and check it.")
+    @Command(description = "Download and verify the files needed to restore the latest revision.")
     void verify(
+            @Mixin Output output,
             @Mixin StoreFlags flags,
             @Option(names = "--plugin-dir", paramLabel = "DIR", description = PLUGINS) @Nullable Path pluginDir)
             throws IOException {
@@ -188,15 +207,20 @@ final class BackupCommand {
             Catalog catalog = Catalog.read(store);
             List<BackupHistory> histories = flags.candidates(store, catalog);
             if (histories.size() > 1) {
-                warn("the store has " + histories.size() + " histories, so a restore needs --timeline");
+                output.warn("the store has " + histories.size() + " histories, so a restore needs --timeline");
             }
+            ObjectNode json = Output.object();
+            ArrayNode verified = json.putArray("verified");
             for (BackupHistory history : histories) {
                 RestorePlan plan = RestorePlan.of(catalog, List.of(history), new RestoreTarget.Newest());
-                report(BackupRestoration.verify(store, plan));
-                out.println("revision " + plan.revision() + " can be restored from "
+                ChainReader.Result result = output.await(() -> BackupRestoration.verify(store, plan));
+                report(output, result);
+                verified.add(BackupJson.of(result));
+                output.line("revision " + plan.revision() + " can be restored from "
                         + plan.chain().size() + " files"
                         + (histories.size() > 1 ? " of timeline " + history.timeline() : ""));
             }
+            output.json(json);
         }
     }
 
@@ -206,19 +230,19 @@ final class BackupCommand {
     }
 
     @Command(
-            description =
-                    "Make a member of a new cluster out of the store. Do so for each of its members, with the same"
-                            + " revision, and start them.")
+            description = "Restore a backup into a new data directory. Run it for each member of the new cluster,"
+                    + " with the same revision.")
     void restore(
+            @Mixin Output output,
             @Mixin StoreFlags flags,
             @Option(
                             names = "--to",
                             paramLabel = "TIME",
-                            description = "As it was then, as in 2026-12-17T09:30:00Z. By default the newest there is.")
+                            description =
+                                    "The point in time to restore, such as 2026-12-17T09:30:00Z. Default: the latest.")
                     @Nullable
                     String time,
-            @Option(names = "--to-revision", paramLabel = "N", description = "As it was at this revision.")
-                    long revision,
+            @Option(names = "--to-revision", paramLabel = "N", description = "The revision to restore.") long revision,
             @Mixin NewMember member)
             throws IOException {
         member.checkBump(spec.commandLine());
@@ -231,17 +255,19 @@ final class BackupCommand {
                     ? new RestoreTarget.AtTime(instant(time))
                     : revision > 0 ? new RestoreTarget.AtRevision(revision) : new RestoreTarget.Newest();
             RestorePlan plan = RestorePlan.of(catalog, flags.candidates(store, catalog), target);
-            out.println("restoring revision " + plan.revision() + " of cluster "
+            output.line("restoring revision " + plan.revision() + " of cluster "
                     + Long.toHexString(plan.end().history().clusterId()) + " from "
                     + plan.chain().size() + " files, as of " + plan.end().time() + ", timeline "
                     + plan.history().timeline());
-            out.flush();
             ChainReader.Result result;
-            try (Progress progress = new Progress(spec.commandLine().getErr(), "to restore")) {
+            try (Progress progress = output.progress("to restore")) {
                 result = BackupRestoration.run(member.config(), store, plan, member.bumpRevision, progress::left);
             }
-            report(result);
-            out.println("restored into " + member.dataDir + ": revision=" + (plan.revision() + member.bumpRevision));
+            report(output, result);
+            long restored = plan.revision() + member.bumpRevision;
+            output.result(
+                    "restored into " + member.dataDir + ": revision=" + restored,
+                    BackupJson.of(result).put("dataDir", member.dataDir).put("revision", restored));
         }
     }
 

@@ -2,15 +2,21 @@ package io.garboard.server.command;
 
 import io.garboard.server.launch.ExitCode;
 import io.garboard.server.launch.Version;
+import io.garboard.server.logging.Printable;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import picocli.AutoComplete;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ScopeType;
@@ -25,22 +31,24 @@ import picocli.CommandLine.UnmatchedArgumentException;
 public final class Commands implements Runnable {
 
     final CommandLine commands = new CommandLine(this);
+    final Map<String, String> environment;
     private final PrintWriter out;
 
-    Commands(PrintStream out, PrintStream err) {
+    Commands(Map<String, String> environment, PrintStream out, PrintStream err) {
+        this.environment = environment;
         this.out = new PrintWriter(out, true, StandardCharsets.UTF_8);
         commands.getCommandSpec()
                 .addOption(OptionSpec.builder("-h", "--help")
                         .usageHelp(true)
                         .scopeType(ScopeType.INHERIT)
-                        .description("Print this text.")
+                        .description("Print this help.")
                         .build());
         commands.addSubcommand(ServerHelp.spec("garboard server"))
                 .addSubcommand(ServerHelp.spec("garboard proxy"))
-                .addSubcommand(new SnapshotCommand(this.out))
-                .addSubcommand(new BackupCommand(this.out))
-                .addSubcommand(new KeyringCommand(this.out))
-                .addSubcommand(new MigrateCommand(this.out))
+                .addSubcommand(snapshotCommand())
+                .addSubcommand(new BackupCommand())
+                .addSubcommand(new KeyringCommand())
+                .addSubcommand(new MigrateCommand())
                 .addSubcommand(new SpaceCommand(this.out))
                 .addSubcommand(new TopCommand(this.out));
         // Behind the others, so that the list begins with what matters most.
@@ -48,19 +56,44 @@ public final class Commands implements Runnable {
         // These are handed on to all subcommands that are there by now.
         commands.setOut(this.out)
                 .setErr(new PrintWriter(err, true, StandardCharsets.UTF_8))
+                .setOverwrittenOptionsAllowed(true)
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 .setParameterExceptionHandler((e, arguments) -> misused(e))
                 .setExecutionExceptionHandler((e, command, result) -> failed(e, command));
     }
 
+    /** Scripts for etcdctl give the connection flags to its offline commands too, which ignore them. */
+    private static CommandLine snapshotCommand() {
+        CommandLine snapshot = new CommandLine(new SnapshotCommand());
+        snapshot.getSubcommands().forEach((name, command) -> {
+            if (!name.equals("save")) {
+                for (OptionSpec option :
+                        CommandSpec.forAnnotatedObject(new MemberConnection()).options()) {
+                    command.getCommandSpec()
+                            .addOption(option.toBuilder().hidden(true).build());
+                }
+            }
+        });
+        return snapshot;
+    }
+
     /** Runs one command; returns an {@link ExitCode}. {@code help keyring} is {@code keyring --help}. */
-    public static int run(List<String> arguments, PrintStream out, PrintStream err) {
+    public static int run(List<String> arguments, Map<String, String> environment, PrintStream out, PrintStream err) {
         List<String> given = new ArrayList<>(arguments);
         if (!given.isEmpty() && given.get(0).equals("help")) {
             given.remove(0);
             given.add("--help");
         }
-        return new Commands(out, err).commands.execute(given.toArray(String[]::new));
+        CommandLine root = new Commands(environment, out, err).commands;
+        List<String> moved = LeadingFlags.move(root, given);
+        // These parse their own flags, and the launcher picks JVM options by the first argument.
+        if (!moved.equals(given)
+                && !given.contains("--help")
+                && !given.contains("-h")
+                && List.of("server", "proxy").contains(moved.get(0))) {
+            return misused(new ParameterException(root, "put the flags after \"" + moved.get(0) + "\""));
+        }
+        return root.execute(moved.toArray(String[]::new));
     }
 
     @Override
@@ -68,24 +101,32 @@ public final class Commands implements Runnable {
         throw new ParameterException(commands, "no command given");
     }
 
-    @Command(description = "Measure it beside an etcd; garboard bench --help lists the flags.")
+    @Command(description = "Benchmark against etcd; garboard bench --help lists the flags.")
     int bench() {
-        commands.getErr().println("the benchmark is a program of its own: start it by bin/garboard bench");
+        commands.getErr().println("the benchmark is a separate program: run bin/garboard bench");
         return ExitCode.USAGE;
     }
 
     @Command(description = "Print the version.")
-    void version() {
-        out.print(Version.current().text());
-        out.flush();
+    void version(@Mixin Output output) {
+        Version version = Version.current();
+        output.formatted(
+                output.isJson()
+                        ? Output.object()
+                                .put("garboard", version.garboard())
+                                .put("etcdApi", Version.ETCD)
+                                .put("gitSha", version.revision())
+                                .put("java", Runtime.version().toString())
+                                .toString()
+                        : version.text());
     }
 
-    @Command(description = "Print a script that completes commands and flags in bash and zsh.")
+    @Command(description = "Print the completion script for bash and zsh.")
     void completion() {
         out.println(AutoComplete.bash("garboard", commands));
     }
 
-    @Command(description = "Print the manual page, for man to show.")
+    @Command(description = "Print the man page.")
     void man() {
         out.print(ManPage.of(commands));
         out.flush();
@@ -94,22 +135,38 @@ public final class Commands implements Runnable {
     private static int misused(ParameterException e) {
         CommandLine command = e.getCommandLine();
         PrintWriter err = command.getErr();
-        err.println(
-                e instanceof UnmatchedArgumentException unmatched
-                                && !command.getSubcommands().isEmpty()
-                        ? "unknown command \"" + unmatched.getUnmatched().get(0) + "\""
-                        : e.getMessage());
+        err.println(problem(e));
         command.usage(err);
         return ExitCode.USAGE;
     }
 
-    /** An operating failure is told in a sentence; anything else is a bug, and picocli shows where. */
-    private static int failed(Exception e, CommandLine command) throws Exception {
-        if (!(e instanceof IOException)) {
-            throw e;
+    /** picocli's messages repeat the arguments around the mistake, which may be passwords. */
+    private static String problem(ParameterException e) {
+        if (!(e instanceof UnmatchedArgumentException unmatched)
+                || unmatched.getUnmatched().isEmpty()) {
+            return ErrorText.of(e).replaceFirst("( but found '-[^=]*)=.*", "$1'");
         }
-        command.getErr()
-                .println(command.getCommandSpec().qualifiedName(" ").replaceFirst(" ", ": ") + ": " + e.getMessage());
+        String first = Printable.escape(unmatched.getUnmatched().get(0));
+        boolean needsCommand = !e.getCommandLine().getSubcommands().isEmpty();
+        if (first.startsWith("-")) {
+            String flag = first.replaceFirst("^(--[^= ]*|-.).*", "$1");
+            return (needsCommand ? "no command given for the flag " : "unknown flag: ") + flag;
+        }
+        return needsCommand ? "unknown command \"" + first + "\"" : "too many arguments";
+    }
+
+    private static int failed(Exception e, CommandLine command) {
+        PrintWriter err = command.getErr();
+        boolean expected = e instanceof IOException || e instanceof UncheckedIOException;
+        err.println(command.getCommandSpec().qualifiedName(" ").replaceFirst(" ", ": ") + ": "
+                + (expected
+                        ? ErrorText.of(e)
+                        : "unexpected error: " + ErrorText.of(e) + "; --debug prints the details"));
+        if (command.getParseResult().matchedOptionValue("--debug", false)) {
+            StringWriter trace = new StringWriter();
+            e.printStackTrace(new PrintWriter(trace));
+            trace.toString().lines().forEach(line -> err.println("  " + Printable.escape(line.strip())));
+        }
         return ExitCode.START_FAILED;
     }
 }

@@ -4,64 +4,89 @@ import io.garboard.client.MemberClient;
 import io.garboard.encryption.local.LocalKeyFile;
 import io.garboard.proxy.api.KeyringRequests;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.InstantSource;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code garboard keyring …}: asks a running member about its keyring, or looks after a key file here. */
-@Command(name = "keyring", description = "Look after the keys of encrypted values.")
+@Command(name = "keyring", description = "Inspect and rotate the keys for encryption at rest.")
 final class KeyringCommand {
 
     private static final String KEY_FILE = "The key file.";
 
-    private final PrintWriter out;
-
-    KeyringCommand(PrintWriter out) {
-        this.out = out;
-    }
-
     @Command(
-            description = "Tell the epochs, the keys that wrap them, what is encrypted, and how far stored values are.")
-    void status(@Mixin MemberConnection member) throws IOException {
-        print(ask(member, "Status"));
+            description =
+                    "Print the data keys (epochs), their KEKs, the encrypted prefixes and re-encryption" + " progress.")
+    void status(@Mixin Output output, @Mixin MemberConnection member) throws IOException {
+        output.formatted(ask(member, output.isJson() ? "StatusJson" : "Status"));
     }
 
-    @Command(name = "rotate-kek", description = "Wrap the keyring with the key service's current key.")
-    void rotateKek(@Mixin MemberConnection member) throws IOException {
-        print(ask(member, "RotateKek"));
+    @Command(name = "rotate-kek", description = "Rewrap the keyring with the key service's current key (KEK).")
+    void rotateKek(@Mixin Output output, @Mixin MemberConnection member) throws IOException {
+        String done = ask(member, "RotateKek");
+        output.line(done);
+        if (output.isJson()) {
+            output.json(Output.object().put("keyId", field(done, "with key (.*)")));
+        }
     }
 
-    @Command(name = "rotate-dek", description = "Add a data key, and encrypt the stored values anew with it.")
-    void rotateDek(@Mixin MemberConnection member) throws IOException {
-        print(ask(member, "RotateDek"));
+    @Command(name = "rotate-dek", description = "Add a data key (DEK) and re-encrypt the stored values.")
+    void rotateDek(@Mixin Output output, @Mixin MemberConnection member) throws IOException {
+        String done = ask(member, "RotateDek");
+        output.line(done);
+        if (output.isJson()) {
+            output.json(Output.object().put("epoch", Long.parseLong(field(done, "epoch (\\d+)"))));
+        }
     }
 
-    @Command(name = "init-local", description = "Make a key file.")
-    void initLocal(@Option(names = "--file", required = true, paramLabel = "FILE", description = KEY_FILE) Path path)
-            throws IOException {
-        print("key file " + path + " made, with key " + file(path).create());
-    }
-
-    @Command(name = "add-local-version", description = "Add a key to a key file, which rotate-kek then wraps with.")
-    void addLocalVersion(
+    @Command(name = "init-local", description = "Create a key file.")
+    void initLocal(
+            @Mixin Output output,
             @Option(names = "--file", required = true, paramLabel = "FILE", description = KEY_FILE) Path path)
             throws IOException {
-        print("key " + file(path).addVersion() + " added to " + path);
+        String id = file(path).create();
+        output.result(
+                "key file " + path + " made, with key " + id,
+                Output.object().put("file", path.toString()).put("keyId", id));
+    }
+
+    @Command(name = "add-local-version", description = "Add a key to a key file, for rotate-kek to use.")
+    void addLocalVersion(
+            @Mixin Output output,
+            @Option(names = "--file", required = true, paramLabel = "FILE", description = KEY_FILE) Path path)
+            throws IOException {
+        String id = file(path).addVersion();
+        output.result(
+                "key " + id + " added to " + path,
+                Output.object().put("file", path.toString()).put("keyId", id));
     }
 
     @Command(name = "trim-local", description = "Remove all keys of a key file but the newest.")
-    void trimLocal(@Option(names = "--file", required = true, paramLabel = "FILE", description = KEY_FILE) Path path)
+    void trimLocal(
+            @Mixin Output output,
+            @Option(names = "--file", required = true, paramLabel = "FILE", description = KEY_FILE) Path path)
             throws IOException {
-        print("keys removed from " + path + ": " + String.join(", ", file(path).removeOldVersions()));
+        var ids = file(path).removeOldVersions();
+        output.result(
+                "keys removed from " + path + ": " + String.join(", ", ids),
+                Output.object().put("file", path.toString()).putPOJO("removed", ids));
     }
 
     private static String ask(MemberConnection member, String method) throws IOException {
         try (MemberClient client = member.open()) {
             return client.text(KeyringRequests.SERVICE + "/" + method);
+        } catch (MemberClient.CallException e) {
+            if (e.isUnknownService()) {
+                throw new IOException(
+                        "encryption is not enabled at this endpoint; check --endpoints, or start Garboard with --encryption-config",
+                        e);
+            }
+            throw e;
         }
     }
 
@@ -69,7 +94,12 @@ final class KeyringCommand {
         return new LocalKeyFile(path, new SecureRandom(), InstantSource.system());
     }
 
-    private void print(String text) {
-        out.println(text.stripTrailing());
+    /** The responses to rotations are released texts, so this works with members of every version. */
+    private static String field(String response, String pattern) throws IOException {
+        Matcher matcher = Pattern.compile(pattern, Pattern.DOTALL).matcher(response);
+        if (!matcher.find()) {
+            throw new IOException("the rotation succeeded, but its response has an unknown format: " + response);
+        }
+        return matcher.group(1);
     }
 }

@@ -3,94 +3,210 @@ package io.garboard.server.command;
 import io.garboard.client.ListenUrl;
 import io.garboard.client.MemberClient;
 import io.garboard.client.UpstreamConfig;
+import io.garboard.client.UpstreamConfig.Keepalive;
 import io.garboard.client.UpstreamConfig.User;
 import io.garboard.proxy.tls.ClientTlsFiles;
 import io.garboard.proxy.tls.TlsConfig;
+import java.io.Console;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /** How to reach a member, by the names of etcdctl's flags. */
 final class MemberConnection {
 
+    @Spec(Spec.Target.MIXEE)
+    @SuppressWarnings("NullAway.Init") // picocli sets it
+    private CommandSpec spec;
+
     @Option(
             names = "--endpoints",
             paramLabel = "URL",
-            description =
-                    "A member's client URL; of several with commas between them, the first, or the one that can. By default"
-                            + " 127.0.0.1:2379. Without a scheme, it is https if --cacert or --cert is given.")
-    private String endpoints = "127.0.0.1:2379";
+            description = "Comma-separated client URLs, tried in order. Default: 127.0.0.1:2379. Every connection"
+                    + " flag has a variable, such as ETCDCTL_ENDPOINTS.")
+    private @Nullable List<String> endpoints;
 
-    @Option(names = "--cacert", paramLabel = "FILE", description = "CA certificates to verify the member by, PEM.")
+    @Option(names = "--cacert", paramLabel = "FILE", description = "CA bundle that verifies the server, PEM.")
     private @Nullable Path cacert;
 
     @Option(
             names = "--cert",
             paramLabel = "FILE",
-            description = "Certificate to show, PEM. For keyring commands, its common name has to be among the"
-                    + " administrators of the member's encryption config.")
+            description = "Client certificate, PEM. For keyring commands, its common name must be among the"
+                    + " administrators in the encryption config.")
     private @Nullable Path cert;
 
-    @Option(names = "--key", paramLabel = "FILE", description = "The private key of that certificate, PEM.")
+    @Option(names = "--key", paramLabel = "FILE", description = "Private key of the client certificate, PEM.")
     private @Nullable Path key;
 
-    @Option(names = "--user", paramLabel = "NAME[:PASSWORD]", description = "As which user, if authentication is on.")
+    @Option(names = "--user", paramLabel = "NAME[:PASSWORD]", description = "User, if authentication is enabled.")
     private @Nullable String user;
 
     @Option(
             names = "--password",
+            paramLabel = "PASSWORD",
             interactive = true,
             arity = "0..1",
-            defaultValue = "${env:ETCDCTL_PASSWORD}",
-            paramLabel = "PASSWORD",
-            description = "That user's password; asked for if none follows. By default that of ETCDCTL_PASSWORD.")
+            description = "The user's password. Prompts if no value follows.")
     private @Nullable String password;
 
+    @Option(
+            names = "--dial-timeout",
+            paramLabel = "DURATION",
+            description = "Timeout for connecting to one endpoint. Default: 10s.")
+    private @Nullable String dialTimeout;
+
+    @Option(
+            names = "--command-timeout",
+            paramLabel = "DURATION",
+            description = "Timeout for each request. Default: none.")
+    private @Nullable String commandTimeout;
+
+    @Option(
+            names = "--keepalive-time",
+            paramLabel = "DURATION",
+            description = "Ping a silent server after this time, at least 10s. Default: no pings.")
+    private @Nullable String keepaliveTime;
+
+    @Option(
+            names = "--keepalive-timeout",
+            paramLabel = "DURATION",
+            description = "Timeout for the response to a ping. Default: 6s.")
+    private @Nullable String keepaliveTimeout;
+
+    @Option(
+            names = "--insecure-transport",
+            description = "With =false, endpoints without a scheme use TLS, as they do with --cacert or --cert.")
+    private @Nullable Boolean insecureTransport;
+
+    @Option(
+            names = "--insecure-skip-tls-verify",
+            description = "Do not verify the server's certificate. For tests only.")
+    private @Nullable Boolean insecureSkipTlsVerify;
+
+    @Option(
+            names = {"-d", "--discovery-srv"},
+            hidden = true)
+    private @Nullable String discoverySrv;
+
     MemberClient open() throws IOException {
-        return open(endpoints);
+        return open(String.join(",", endpoints()));
     }
 
     MemberClient open(String urls) throws IOException {
-        String login = user;
-        if (user != null && !user.contains(":")) {
-            if (password == null) {
-                throw new IOException("--user " + user + " needs --password, or ETCDCTL_PASSWORD");
-            }
-            login = user + ":" + password;
+        EtcdctlSettings settings = new EtcdctlSettings(spec);
+        Tls tls = new Tls(
+                settings.path("cacert", cacert),
+                settings.path("cert", cert),
+                settings.path("key", key),
+                !settings.bool("insecure-transport", insecureTransport, true),
+                settings.bool("insecure-skip-tls-verify", insecureSkipTlsVerify, false));
+        Duration timeout = settings.duration("command-timeout", commandTimeout, Duration.ZERO);
+        Duration dial = settings.duration(
+                "dial-timeout",
+                dialTimeout,
+                defaultDialTimeout(timeout, split(urls).size()));
+        Keepalive keepalive = new Keepalive(
+                settings.duration("keepalive-time", keepaliveTime, Duration.ZERO),
+                settings.duration("keepalive-timeout", keepaliveTimeout, Duration.ofSeconds(6)));
+        return new MemberClient(config(urls, tls, login(settings), dial).with(keepalive), timeout);
+    }
+
+    /** A hung endpoint must leave time for the others. */
+    private static Duration defaultDialTimeout(Duration commandTimeout, int endpoints) {
+        Duration usual = UpstreamConfig.DEFAULT_DIAL_TIMEOUT;
+        if (commandTimeout.isZero() || endpoints < 2) {
+            return usual;
         }
-        return new MemberClient(config(urls, cacert, cert, key, login), Duration.ZERO);
+        Duration share = commandTimeout.dividedBy(endpoints);
+        return share.compareTo(usual) < 0 ? share : usual;
+    }
+
+    private @Nullable String login(EtcdctlSettings settings) throws IOException {
+        String name = settings.text("user", user);
+        if (name == null || name.contains(":")) {
+            return name;
+        }
+        password = settings.text("password", password);
+        if (password == null) {
+            Console console = Boolean.getBoolean("garboard.terminal") ? System.console() : null;
+            char[] typed = console == null ? null : console.readPassword("Password: ");
+            if (typed == null) {
+                throw new IOException("--user (ETCDCTL_USER) needs --password, or ETCDCTL_PASSWORD");
+            }
+            password = new String(typed);
+        }
+        return name + ":" + password;
+    }
+
+    /** The TLS flags. With {@code required}, an endpoint without a scheme is https even if no file is given. */
+    record Tls(
+            @Nullable Path cacert,
+            @Nullable Path cert,
+            @Nullable Path key,
+            boolean required,
+            boolean skipVerify) {
+        Tls(@Nullable Path cacert, @Nullable Path cert, @Nullable Path key) {
+            this(cacert, cert, key, false, false);
+        }
+
+        ListenUrl endpoint(String url) {
+            return ListenUrl.parseEndpoint(url, required || cacert != null || cert != null);
+        }
+
+        ClientTlsFiles files() {
+            TlsConfig config = TlsConfig.ofClient(
+                    cert == null ? TlsConfig.NO_FILE : cert, key == null ? TlsConfig.NO_FILE : key, cacert);
+            return new ClientTlsFiles(config);
+        }
     }
 
     /**
      * @param urls separated by commas
      * @param user {@code NAME:PASSWORD}
      */
-    static UpstreamConfig config(
-            String urls, @Nullable Path cacert, @Nullable Path cert, @Nullable Path key, @Nullable String user)
-            throws IOException {
+    static UpstreamConfig config(String urls, Tls tls, @Nullable String user, Duration dialTimeout) throws IOException {
         if (user != null && user.indexOf(':') <= 0) {
             throw new IOException("--user: no user and password (expected: NAME:PASSWORD)");
         }
         try {
-            TlsConfig tls = TlsConfig.ofClient(
-                    cert == null ? TlsConfig.NO_FILE : cert, key == null ? TlsConfig.NO_FILE : key, cacert);
             return new UpstreamConfig(
-                    Stream.of(urls.split(",", -1))
-                            .filter(url -> !url.isBlank())
-                            .map(url -> ListenUrl.parseEndpoint(url, cacert != null || cert != null))
-                            .toList(),
-                    new ClientTlsFiles(tls),
-                    user == null ? null : User.parse(user));
+                    split(urls).stream().map(tls::endpoint).toList(),
+                    tls.files(),
+                    user == null ? null : User.parse(user),
+                    dialTimeout);
         } catch (IllegalArgumentException e) {
             throw new IOException(e.getMessage(), e);
         }
     }
 
-    List<String> endpoints() {
-        return List.of(endpoints.split(",", -1));
+    List<String> endpoints() throws IOException {
+        EtcdctlSettings settings = new EtcdctlSettings(spec);
+        // Ignoring it would silently reach another cluster.
+        if (discoverySrv != null || (endpoints == null && settings.text("discovery-srv", null) != null)) {
+            throw new IOException("--discovery-srv (ETCDCTL_DISCOVERY_SRV) is not supported; use --endpoints instead");
+        }
+        String given = settings.text("endpoints", endpoints == null ? null : String.join(",", endpoints));
+        List<String> urls = split(Objects.requireNonNullElse(given, "127.0.0.1:2379"));
+        if (urls.isEmpty()) {
+            throw new IOException("--endpoints is empty (expected: one or more URLs)");
+        }
+        return urls;
+    }
+
+    /** Drops {@code USER:PASSWORD@}, which is never sent and which errors would repeat. */
+    private static List<String> split(String urls) {
+        return Stream.of(urls.split(",", -1))
+                .map(String::strip)
+                .filter(url -> !url.isEmpty())
+                .map(url -> url.replaceFirst("^(?!unixs?:)(\\w+://)?.*@", "$1"))
+                .toList();
     }
 }

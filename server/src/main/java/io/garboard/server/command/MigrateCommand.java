@@ -1,15 +1,18 @@
 package io.garboard.server.command;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.garboard.client.UpstreamConfig;
 import io.garboard.migration.Migration;
 import io.garboard.migration.RemoteCluster;
+import io.garboard.server.command.MemberConnection.Tls;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -19,13 +22,12 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "migrate",
         description = {
-            "Keep a cluster equal to another one that is in use, and have it take its place.",
-            "Either may be an etcd or Garboard. The new one has to be restored from a snapshot of the old one first. May be"
-                    + " ended and begun again at any moment."
+            "Replicate a live cluster to a new one, and cut over.",
+            "Either may be etcd or Garboard. First restore the target from the snapshot that --save"
+                    + " takes. Safe to interrupt and restart."
         })
 final class MigrateCommand implements Callable<Integer> {
 
-    private final PrintWriter out;
     /** The last line, which is not repeated. */
     private String told = "";
 
@@ -33,14 +35,14 @@ final class MigrateCommand implements Callable<Integer> {
     @SuppressWarnings("NullAway.Init") // picocli sets it
     private CommandSpec spec;
 
-    @Option(names = "--from", required = true, paramLabel = "URL", description = "Client URLs of the cluster in use.")
+    @Option(names = "--from", required = true, paramLabel = "URL", description = "Client URLs of the source cluster.")
     @SuppressWarnings("NullAway.Init") // picocli sets it
     private String from;
 
-    @Option(names = "--from-cacert", paramLabel = "FILE", description = "CA certificates to verify it by, PEM.")
+    @Option(names = "--from-cacert", paramLabel = "FILE", description = "CA bundle that verifies the source, PEM.")
     private @Nullable Path fromCacert;
 
-    @Option(names = "--from-cert", paramLabel = "FILE", description = "Certificate to show to it, PEM.")
+    @Option(names = "--from-cert", paramLabel = "FILE", description = "Client certificate for the source, PEM.")
     private @Nullable Path fromCert;
 
     @Option(names = "--from-key", paramLabel = "FILE", description = "The private key of that certificate, PEM.")
@@ -49,38 +51,43 @@ final class MigrateCommand implements Callable<Integer> {
     @Option(
             names = "--save",
             paramLabel = "FILE",
-            description = "Save the state of the cluster in use into a file, for the new one to be restored from.")
+            description = "Save a snapshot of the source, to restore the target from.")
     private @Nullable Path save;
 
-    @Option(names = "--to", paramLabel = "URL", description = "Client URLs of the new cluster.")
+    @Option(names = "--to", paramLabel = "URL", description = "Client URLs of the target cluster.")
     private @Nullable String to;
 
-    @Option(names = "--to-cacert", paramLabel = "FILE", description = "The same for the new one, if it needs another.")
+    @Option(
+            names = "--to-cacert",
+            paramLabel = "FILE",
+            description = "CA bundle for the target. Default: --from-cacert.")
     private @Nullable Path toCacert;
 
-    @Option(names = "--to-cert", paramLabel = "FILE", description = "The same for the new one, if it needs another.")
+    @Option(
+            names = "--to-cert",
+            paramLabel = "FILE",
+            description = "Client certificate for the target. Default: --from-cert.")
     private @Nullable Path toCert;
 
-    @Option(names = "--to-key", paramLabel = "FILE", description = "The same for the new one, if it needs another.")
+    @Option(names = "--to-key", paramLabel = "FILE", description = "Private key for the target. Default: --from-key.")
     private @Nullable Path toKey;
 
     @Option(
             names = "--user",
             paramLabel = "NAME:PASSWORD",
-            description = "As which user at both, if authentication is on; one with the role root.")
+            description = "A user with the root role in both clusters, if authentication is enabled.")
     private @Nullable String user;
 
     @Option(
             names = "--switch",
-            description =
-                    "Once the new cluster has nearly all: have the old one take no more writes, compare both, and end."
-                            + " If anything differs, the old one goes on.")
+            description = "Cut over when the target has caught up: block writes to the source, compare both and"
+                    + " exit. If they differ, the source stays in use.")
     private boolean switchOver;
 
     @Option(
             names = "--give-up",
-            description =
-                    "Have the old cluster take writes again if it does not after --switch was ended, and the new one never take over.")
+            description = "Abort the migration: unblock the source after an interrupted --switch, and prevent the"
+                    + " target from taking over.")
     private boolean giveUp;
 
     @Option(
@@ -89,20 +96,24 @@ final class MigrateCommand implements Callable<Integer> {
                     + " leases expire there unless this command renews them.")
     private boolean waitForTarget;
 
-    MigrateCommand(PrintWriter out) {
-        this.out = out;
-    }
+    @Option(
+            names = "--dial-timeout",
+            paramLabel = "DURATION",
+            description = "Timeout for connecting to one endpoint. Default: 10s.")
+    private @Nullable String dialTimeout;
+
+    @Mixin
+    private final Output output = new Output();
 
     @Override
     public Integer call() throws IOException, InterruptedException {
         if ((save == null) == (to == null)) {
-            throw new ParameterException(spec.commandLine(), "either --save or --to has to be given");
+            throw new ParameterException(spec.commandLine(), "give either --save or --to");
         }
         if (switchOver && giveUp) {
-            throw new ParameterException(spec.commandLine(), "--switch and --give-up exclude each other");
+            throw new ParameterException(spec.commandLine(), "give either --switch or --give-up, not both");
         }
-        try (RemoteCluster old =
-                new RemoteCluster(MemberConnection.config(from, fromCacert, fromCert, fromKey, user))) {
+        try (RemoteCluster old = new RemoteCluster(access(from, new Tls(fromCacert, fromCert, fromKey)))) {
             if (save != null) {
                 save(old, save);
                 return 0;
@@ -111,9 +122,9 @@ final class MigrateCommand implements Callable<Integer> {
             try (RemoteCluster next = connectToNew(url)) {
                 if (giveUp) {
                     Migration.giveUp(old.cluster(), next.cluster());
-                    out.println(from + " takes writes");
+                    output.result(from + " takes writes", event("gave-up"));
                 } else if (Migration.isDone(old.cluster(), next.cluster())) {
-                    out.println(url + " has taken over already");
+                    output.result(url + " has taken over already", event("already-switched"));
                 } else {
                     migrate(old, next);
                 }
@@ -126,26 +137,28 @@ final class MigrateCommand implements Callable<Integer> {
         if (!waitForTarget) {
             return new RemoteCluster(accessToNew(url));
         }
-        out.println("waiting for " + url + ": start it now");
+        output.result("waiting for " + url + ": start it now", event("waiting"));
         return RemoteCluster.await(accessToNew(url));
     }
 
     /** Members of both are in the same place as a rule, with certificates of one authority. */
     private UpstreamConfig accessToNew(String url) throws IOException {
-        return MemberConnection.config(
+        return access(
                 url,
-                toCacert == null ? fromCacert : toCacert,
-                toCert == null ? fromCert : toCert,
-                toKey == null ? fromKey : toKey,
-                user);
+                new Tls(
+                        toCacert == null ? fromCacert : toCacert,
+                        toCert == null ? fromCert : toCert,
+                        toKey == null ? fromKey : toKey));
     }
 
     private void save(RemoteCluster old, Path file) throws IOException {
-        try (Progress progress = new Progress(spec.commandLine().getErr(), "to save")) {
+        try (Progress progress = output.progress("to save")) {
             old.save(file, progress::left);
         }
-        out.println("saved at " + file + ": restore the new cluster from it, start it, and go on with --to");
-        out.println(
+        output.result(
+                "saved at " + file + ": restore the new cluster from it, start it, and go on with --to",
+                event("saved").put("file", file.toString()));
+        output.line(
                 "if the new cluster is an etcd, run --to with --wait before starting it, so that no lease expires there");
     }
 
@@ -153,8 +166,10 @@ final class MigrateCommand implements Callable<Integer> {
         try (Migration migration = new Migration(old.cluster(), next.cluster(), this::tell)) {
             if (switchOver) {
                 long revision = migration.switchOver();
-                out.println("from revision " + revision + " on, use " + to + "; " + from
-                        + " takes no writes any more, and may be stopped");
+                output.result(
+                        "from revision " + revision + " on, use " + to + "; " + from
+                                + " takes no writes any more, and may be stopped",
+                        event("switched").put("revision", revision));
             } else {
                 migration.follow();
             }
@@ -164,7 +179,17 @@ final class MigrateCommand implements Callable<Integer> {
     private void tell(String line) {
         if (!line.equals(told)) {
             told = line;
-            out.println(line);
+            output.result(line, event("progress").put("message", line));
         }
+    }
+
+    private UpstreamConfig access(String urls, Tls tls) throws IOException {
+        Duration dial =
+                new EtcdctlSettings(spec).duration("dial-timeout", dialTimeout, UpstreamConfig.DEFAULT_DIAL_TIMEOUT);
+        return MemberConnection.config(urls, tls, user, dial);
+    }
+
+    private static ObjectNode event(String name) {
+        return Output.object().put("event", name);
     }
 }

@@ -15,34 +15,34 @@ import picocli.CommandLine.ParameterException;
 /** What the new member is to be; each is a flag of the server, which knows its default. */
 final class NewMember {
 
-    @Option(names = "--data-dir", paramLabel = "DIR", required = true, description = "Where the member is made.")
+    @Option(names = "--data-dir", paramLabel = "DIR", required = true, description = "The data directory to create.")
     String dataDir = "";
 
-    @Option(names = "--wal-dir", paramLabel = "DIR", description = "Where its log is made, if not there.")
+    @Option(names = "--wal-dir", paramLabel = "DIR", description = "The WAL directory, if not in the data directory.")
     private String walDir = "";
 
-    @Option(names = "--name", description = "What the member calls itself. By default: default.")
+    @Option(names = "--name", description = "The member's name. Default: default.")
     private String name = "";
 
     @Option(names = "--initial-cluster", paramLabel = "NAME=URL,…", description = "All members of the new cluster.")
     private String initialCluster = "";
 
-    @Option(names = "--initial-cluster-token", description = "By default: etcd-cluster.")
+    @Option(names = "--initial-cluster-token", description = "The new cluster's token. Default: etcd-cluster.")
     private String initialClusterToken = "";
 
     @Option(
             names = "--initial-advertise-peer-urls",
             paramLabel = "URL,…",
-            description = "Where the other members reach it. By default: http://localhost:2380.")
+            description = "The member's peer URLs. Default: http://localhost:2380.")
     private String initialAdvertisePeerUrls = "";
 
-    @Option(names = "--backend", description = "The storage engine, as for the server.")
+    @Option(names = "--backend", description = "The storage backend, as for the server.")
     private String backend = "";
 
-    @Option(names = "--backend-option", paramLabel = "KEY=VALUE", description = "For the storage engine.")
+    @Option(names = "--backend-option", paramLabel = "KEY=VALUE", description = "An option of the storage backend.")
     private List<String> backendOptions = new ArrayList<>();
 
-    @Option(names = "--plugin-dir", paramLabel = "DIR", description = "Where a third party's engine is.")
+    @Option(names = "--plugin-dir", paramLabel = "DIR", description = "Directory of plugins.")
     private String pluginDir = "";
 
     @Option(names = "--initial-memory-map-size", hidden = true, description = "For etcd's engine: has no effect.")
@@ -52,17 +52,21 @@ final class NewMember {
     @Option(
             names = "--bump-revision",
             paramLabel = "N",
-            description =
-                    "Begin so many revisions later, so that whoever watches the old cluster notices. Kubernetes needs"
-                            + " it: choose more than were written since the state was saved.")
+            description = "Raise the revision by N, so that watchers relist. Kubernetes needs it: choose more than"
+                    + " the number of writes since the snapshot.")
     long bumpRevision;
 
-    @Option(names = "--mark-compacted", description = "Goes with --bump-revision.")
+    @Option(
+            names = "--mark-compacted",
+            description = "Mark the bumped revision as compacted. Required with --bump-revision.")
     private boolean markCompacted;
 
     void checkBump(CommandLine command) {
         if (bumpRevision < 0 || markCompacted != bumpRevision > 0) {
-            throw new ParameterException(command, "--mark-compacted required if --revision-bump > 0");
+            throw new ParameterException(
+                    command,
+                    "--mark-compacted required if --revision-bump > 0: give both --mark-compacted and a"
+                            + " positive --bump-revision, or neither");
         }
     }
 

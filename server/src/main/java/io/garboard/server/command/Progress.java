@@ -4,23 +4,34 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 
-/** Tells somebody who looks at a terminal how much is left, and for how long, once a second. */
+/** Reports on stderr how much is left: in place on a terminal, otherwise a line every few seconds. Thread-safe. */
 final class Progress implements AutoCloseable {
 
-    private static final long PAUSE_NANOS = 1_000_000_000;
-
-    private final boolean isTerminal = isTerminal();
+    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+    private final boolean isTerminal;
     private final PrintWriter err;
     private final String what;
-    private final long beginNanos = System.nanoTime();
-    private long lastNanos = beginNanos;
+    private long beginNanos = System.nanoTime();
     private long mostBytes;
+    private long leftBytes;
     private boolean shown;
 
-    Progress(PrintWriter err, String what) {
+    Progress(PrintWriter err, String what, boolean isTerminal) {
         this.err = err;
         this.what = what;
+        this.isTerminal = isTerminal;
+    }
+
+    /** By a timer, since checksums, fsync and a stalled server report no bytes. */
+    static Progress start(PrintWriter err, String what) {
+        Progress progress = new Progress(err, what, isTerminal());
+        long seconds = progress.isTerminal ? 1 : 5;
+        var unused = progress.timer.scheduleWithFixedDelay(progress::show, seconds, seconds, TimeUnit.SECONDS);
+        return progress;
     }
 
     private static boolean isTerminal() {
@@ -32,14 +43,25 @@ final class Progress implements AutoCloseable {
         }
     }
 
-    void left(long bytes) {
-        mostBytes = Math.max(mostBytes, bytes);
-        if (isTerminal && System.nanoTime() - lastNanos > PAUSE_NANOS) {
-            lastNanos = System.nanoTime();
-            shown = true;
-            err.print("\r" + text(what, bytes, mostBytes - bytes, lastNanos - beginNanos));
-            err.flush();
+    synchronized void left(long bytes) {
+        if (mostBytes == 0) {
+            beginNanos = System.nanoTime();
         }
+        mostBytes = Math.max(mostBytes, bytes);
+        leftBytes = bytes;
+    }
+
+    synchronized void show() {
+        if (timer.isShutdown()) {
+            return;
+        }
+        long nanos = System.nanoTime() - beginNanos;
+        String line = leftBytes > 0
+                ? text(what, leftBytes, mostBytes - leftBytes, nanos)
+                : "working, " + TimeUnit.NANOSECONDS.toSeconds(nanos) + " s elapsed ... ";
+        err.print(isTerminal ? "\r" + line + "\033[K" : line.strip() + "\n");
+        err.flush();
+        shown = true;
     }
 
     /** How long it takes is known once some of it is done. */
@@ -56,8 +78,9 @@ final class Progress implements AutoCloseable {
     }
 
     @Override
-    public void close() {
-        if (shown) {
+    public synchronized void close() {
+        timer.shutdown();
+        if (shown && isTerminal) {
             err.println();
         }
     }

@@ -7,7 +7,7 @@ import io.garboard.core.backup.SavedState.Summary;
 import io.garboard.server.wiring.Restoration;
 import io.garboard.server.wiring.SnapshotDecryption;
 import java.io.IOException;
-import java.io.PrintWriter;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -22,78 +22,65 @@ import picocli.CommandLine.Spec;
 /**
  * {@code garboard snapshot …}: saves a member's state, and makes a member of it again. Flags and output are etcdutl's.
  */
-@Command(name = "snapshot", description = "Save the state of a member, and make a new cluster of it.")
+@Command(name = "snapshot", description = "Save, inspect and restore snapshots.")
 final class SnapshotCommand {
 
-    private static final String FILE = "A file that snapshot save has made, here or at an etcd.";
+    private static final String FILE = "A snapshot of Garboard or etcd.";
 
     @Spec
     @SuppressWarnings("NullAway.Init") // picocli sets it
     private CommandSpec spec;
 
-    private final PrintWriter out;
-
-    SnapshotCommand(PrintWriter out) {
-        this.out = out;
-    }
-
-    @Command(description = "Save the state of a running member into a file, which etcd's tools read too.")
-    void save(@Mixin MemberConnection member, @Parameters(paramLabel = "FILE") Path file) throws IOException {
+    @Command(description = "Save a snapshot of a running member, in etcd's format.")
+    void save(@Mixin Output output, @Mixin MemberConnection member, @Parameters(paramLabel = "FILE") Path file)
+            throws IOException {
         try (MemberClient client = member.open();
-                Progress progress = new Progress(spec.commandLine().getErr(), "to save")) {
+                Progress progress = output.progress("to save")) {
             SnapshotSave.run(client, file, progress::left);
         }
-        out.println("Snapshot saved at " + file);
+        output.result(
+                "Snapshot saved at " + file,
+                Output.object().put("file", file.toString()).put("sizeBytes", Files.size(file)));
     }
 
-    private enum Output {
-        SIMPLE,
-        JSON,
-        TABLE,
-        FIELDS
-    }
-
-    @Command(description = "Check a file, and tell what is in it.")
-    void status(
-            @Parameters(paramLabel = "FILE", description = FILE) Path file,
-            @Option(
-                            names = {"-w", "--write-out"},
-                            paramLabel = "FORMAT",
-                            defaultValue = "simple",
-                            description = "One of simple, json, table and fields. By default ${DEFAULT-VALUE}.")
-                    Output output)
+    @Command(description = "Print a snapshot's hash, revision, number of live keys and size.")
+    void status(@Parameters(paramLabel = "FILE", description = FILE) Path file, @Mixin Output output)
             throws IOException {
         try (SavedState state = SavedState.open(file, true)) {
-            out.println(text(state.check(), output));
+            output.formatted(text(state.check(), state.liveKeys(), output.format()));
         }
     }
 
-    private static String text(Summary summary, Output output) {
+    private static String text(Summary summary, long keys, Output.Format format) {
         long hash = Integer.toUnsignedLong(summary.hash());
         String shortHash = Long.toHexString(hash);
-        return switch (output) {
+        return switch (format) {
             case SIMPLE ->
                 String.join(
                         ", ",
                         shortHash,
                         Long.toString(summary.revision()),
-                        Long.toString(summary.rows()),
+                        Long.toString(keys),
                         size(summary.sizeBytes()));
             case JSON ->
-                String.format(
-                        "{\"hash\":%d,\"revision\":%d,\"totalKey\":%d,\"totalSize\":%d}",
-                        hash, summary.revision(), summary.rows(), summary.sizeBytes());
+                Output.object()
+                        .put("hash", hash)
+                        .put("revision", summary.revision())
+                        .put("totalKey", keys)
+                        .put("totalSize", summary.sizeBytes())
+                        .put("totalRows", summary.rows())
+                        .toString();
             case FIELDS ->
                 String.format(
                         "\"Hash\" : %d%n\"Revision\" : %d%n\"Keys\" : %d%n\"Size\" : %d",
-                        hash, summary.revision(), summary.rows(), summary.sizeBytes());
+                        hash, summary.revision(), keys, summary.sizeBytes());
             case TABLE ->
                 table(
                         List.of("HASH", "REVISION", "TOTAL KEYS", "TOTAL SIZE"),
                         List.of(
                                 shortHash,
                                 Long.toString(summary.revision()),
-                                Long.toString(summary.rows()),
+                                Long.toString(keys),
                                 size(summary.sizeBytes())));
         };
     }
@@ -142,39 +129,43 @@ final class SnapshotCommand {
     }
 
     @Command(
-            description =
-                    "Make a member of a new cluster out of a file. Do so for each of its members, with the same file,"
-                            + " and start them.")
+            description = "Restore a snapshot into a new data directory. Run it for each member of the new cluster,"
+                    + " with the same snapshot.")
     void restore(
+            @Mixin Output output,
             @Parameters(paramLabel = "FILE", description = FILE) Path file,
             @Mixin NewMember member,
             @Option(
                             names = "--skip-hash-check",
-                            description = "Take a file without a hash at its end, as one copied from a data directory.")
+                            description = "Skip the integrity check, for a database copied from a data directory.")
                     boolean skipHashCheck)
             throws IOException {
         member.checkBump(spec.commandLine());
-        try (Progress progress = new Progress(spec.commandLine().getErr(), "to restore")) {
-            long revision = Restoration.run(
+        long revision;
+        try (Progress progress = output.progress("to restore")) {
+            revision = Restoration.run(
                     member.config(), file, new Restoration.Options(skipHashCheck, member.bumpRevision), progress::left);
-            out.println("restored " + file + " into " + member.dataDir + ": revision=" + revision);
         }
+        output.result(
+                "restored " + file + " into " + member.dataDir + ": revision=" + revision,
+                Output.object()
+                        .put("file", file.toString())
+                        .put("dataDir", member.dataDir)
+                        .put("revision", revision));
     }
 
-    @Command(
-            description =
-                    "Write a saved state into another file, with encrypted values in clear: for an etcd. Whoever has"
-                            + " that file has all Secrets.")
+    @Command(description = "Write a decrypted copy of a snapshot, for etcd. The copy has all Secrets in plaintext.")
     void decrypt(
+            @Mixin Output output,
             @Parameters(paramLabel = "FILE", description = FILE) Path file,
-            @Parameters(paramLabel = "PLAIN-FILE", description = "Is not there yet.") Path target,
+            @Parameters(paramLabel = "PLAIN-FILE", description = "The output file, which must not exist.") Path target,
             @Option(
                             names = "--encryption-config",
                             paramLabel = "FILE",
                             required = true,
-                            description = "The server's or the proxy's, which says where the key is.")
+                            description = "The encryption config of the server or proxy.")
                     Path encryptionConfig,
-            @Option(names = "--plugin-dir", paramLabel = "DIR", description = "Where a third party's key service is.")
+            @Option(names = "--plugin-dir", paramLabel = "DIR", description = "Directory of key service plugins.")
                     @Nullable
                     Path pluginDir,
             @Option(
@@ -182,12 +173,14 @@ final class SnapshotCommand {
                             description = "Decrypt only what the server encrypted, not what a proxy did.")
                     boolean keepProxyEncryption)
             throws IOException {
-        if (keepProxyEncryption) {
-            long values = Restoration.decrypt(file, target, encryptionConfig, pluginDir);
-            out.println(target + " is in clear except for values that a proxy encrypted: decrypted=" + values);
-            return;
-        }
-        long values = SnapshotDecryption.run(file, target, encryptionConfig, pluginDir);
-        out.println(target + " has everything in clear: decrypted=" + values);
+        long values = output.await(() -> keepProxyEncryption
+                ? Restoration.decrypt(file, target, encryptionConfig, pluginDir)
+                : SnapshotDecryption.run(file, target, encryptionConfig, pluginDir));
+        String state = keepProxyEncryption
+                ? " is in clear except for values that a proxy encrypted"
+                : " has everything in clear";
+        output.result(
+                target + state + ": decrypted=" + values,
+                Output.object().put("file", target.toString()).put("decrypted", values));
     }
 }

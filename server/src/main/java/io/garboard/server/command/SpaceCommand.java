@@ -1,5 +1,7 @@
 package io.garboard.server.command;
 
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.garboard.client.MemberClient;
 import io.garboard.console.wire.ConsoleGrpc;
 import io.garboard.console.wire.ObjectUsage;
@@ -17,14 +19,13 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /** {@code garboard space}: what fills the store. */
 @Command(
         name = "space",
-        description =
-                "Tell what fills the store: keys, bytes and writes by kind of object and namespace, and the objects that"
-                        + " are largest or written most.")
+        description = "Show storage usage by resource and namespace, and the largest and most written objects.")
 final class SpaceCommand implements Callable<Integer> {
 
     private static final long ASK_MILLIS = 500;
@@ -36,13 +37,16 @@ final class SpaceCommand implements Callable<Integer> {
     @Mixin
     private final MemberConnection member = new MemberConnection();
 
-    @Option(names = "--by", paramLabel = "WHAT", description = "resource, namespace or both. By default resource.")
+    @Mixin
+    private final Output output = new Output();
+
+    @Option(names = "--by", paramLabel = "WHAT", description = "Group by resource (default), namespace or both.")
     private Grouping by = Grouping.RESOURCE;
 
-    @Option(names = "--lines", paramLabel = "N", description = "Of each list. By default 20; 0 for all.")
+    @Option(names = "--lines", paramLabel = "N", description = "Rows per table. Default: 20; 0 for all.")
     private int lines = 20;
 
-    @Option(names = "--estimate", description = "Do not wait until all is counted, where that takes long.")
+    @Option(names = "--estimate", description = "Print an estimate instead of waiting for the exact count.")
     private boolean estimate;
 
     private final PrintWriter out;
@@ -67,14 +71,22 @@ final class SpaceCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
+        if (lines < 0) {
+            throw new ParameterException(spec.commandLine(), "--lines: " + lines + " (expected: 0 or more)");
+        }
+        SpaceResponse space;
         try (MemberClient client = member.open();
-                Progress progress = new Progress(spec.commandLine().getErr(), "to count")) {
-            SpaceResponse space = ask(client);
+                Progress progress = output.progress("to count")) {
+            space = ask(client);
             while (space.getEstimated() && !estimate) {
                 progress.left(total(space) * (100 - space.getCountedPercent()) / 100);
                 TimeUnit.MILLISECONDS.sleep(ASK_MILLIS);
                 space = ask(client);
             }
+        }
+        if (output.isJson()) {
+            output.json(json(space));
+        } else {
             print(space);
         }
         return 0;
@@ -103,20 +115,56 @@ final class SpaceCommand implements Callable<Integer> {
         } else {
             table.add(by.name(), "KEYS", "BYTES", "WRITES");
         }
-        Map<List<String>, Usage> sums = new LinkedHashMap<>();
-        for (Usage usage : space.getUsageList()) {
-            sums.merge(by.keyOf(usage), usage, SpaceCommand::sum);
-        }
-        sums.entrySet().stream()
-                .sorted(Comparator.comparingLong((Map.Entry<List<String>, Usage> entry) ->
-                                entry.getValue().getBytes())
-                        .reversed())
-                .limit(limit())
-                .forEach(entry -> add(table, entry.getKey(), entry.getValue()));
+        groups(space).forEach(entry -> add(table, entry.getKey(), entry.getValue()));
         out.print(table);
         print("largest objects", space.getLargestList());
         print("most written objects", space.getMostWrittenList());
         out.flush();
+    }
+
+    private List<Map.Entry<List<String>, Usage>> groups(SpaceResponse space) {
+        Map<List<String>, Usage> sums = new LinkedHashMap<>();
+        for (Usage usage : space.getUsageList()) {
+            sums.merge(by.keyOf(usage), usage, SpaceCommand::sum);
+        }
+        return sums.entrySet().stream()
+                .sorted(Comparator.comparingLong((Map.Entry<List<String>, Usage> entry) ->
+                                entry.getValue().getBytes())
+                        .reversed())
+                .limit(limit())
+                .toList();
+    }
+
+    private ObjectNode json(SpaceResponse space) {
+        ObjectNode json = Output.object()
+                .put("revision", space.getRevision())
+                .put("estimated", space.getEstimated())
+                .put("dbSize", space.getDiskBytes())
+                .put("dbSizeInUse", space.getDiskInUseBytes())
+                .put("dbSizeQuota", space.getQuotaBytes());
+        ArrayNode rows = json.putArray("usage");
+        for (var group : groups(space)) {
+            Usage usage = group.getValue();
+            ObjectNode row = rows.addObject();
+            if (by != Grouping.NAMESPACE) {
+                row.put("resource", usage.getResource());
+            }
+            if (by != Grouping.RESOURCE) {
+                row.put("namespace", usage.getNamespace());
+            }
+            row.put("keys", usage.getKeys()).put("bytes", usage.getBytes()).put("writes", usage.getWrites());
+        }
+        addObjects(json.putArray("largest"), space.getLargestList());
+        addObjects(json.putArray("mostWritten"), space.getMostWrittenList());
+        return json;
+    }
+
+    private void addObjects(ArrayNode rows, List<ObjectUsage> objects) {
+        objects.stream().limit(limit()).forEach(object -> rows.addObject()
+                .put("key", object.getKey().toByteArray())
+                .put("keyText", object.getKey().toStringUtf8())
+                .put("bytes", object.getBytes())
+                .put("writes", object.getWrites()));
     }
 
     private long limit() {

@@ -1,8 +1,10 @@
 package io.garboard.server.command;
 
+import io.garboard.server.logging.Printable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
 
 /** Rows in columns that are as wide as need be: texts to the left, numbers to the right. Confined to one thread. */
 final class TextTable {
@@ -13,7 +15,9 @@ final class TextTable {
 
     /** A row's first cells are texts; what is no {@link String} goes to the right. */
     TextTable add(Object... cells) {
-        rows.add(cells);
+        rows.add(Stream.of(cells)
+                .map(cell -> cell instanceof String text ? Printable.escape(text) : cell)
+                .toArray());
         return this;
     }
 

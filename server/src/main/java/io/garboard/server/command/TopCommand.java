@@ -1,5 +1,7 @@
 package io.garboard.server.command;
 
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.garboard.client.MemberClient;
 import io.garboard.console.wire.ConsoleGrpc;
 import io.garboard.console.wire.Flow;
@@ -11,14 +13,13 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
 
 /** {@code garboard top}: who reads and writes what now. */
-@Command(
-        name = "top",
-        description =
-                "Show who reads and writes what on a member now, by kind of object, namespace and client, until it is"
-                        + " stopped.")
+@Command(name = "top", description = "Show a member's live request rates by resource, namespace and client.")
 final class TopCommand implements Callable<Integer> {
 
     private static final long PERIOD_MILLIS = 2_100;
@@ -27,10 +28,19 @@ final class TopCommand implements Callable<Integer> {
     @Mixin
     private final MemberConnection member = new MemberConnection();
 
-    @Option(names = "--once", description = "Print it once. So it is, too, if the output is no terminal.")
+    @Mixin
+    private final Output output = new Output();
+
+    @Spec
+    @SuppressWarnings("NullAway.Init") // picocli sets it
+    private CommandSpec spec;
+
+    @Option(
+            names = "--once",
+            description = "Print one sample and exit. Implied by -w json, or if stdout is not a terminal.")
     private boolean once;
 
-    @Option(names = "--lines", paramLabel = "N", description = "By default 30.")
+    @Option(names = "--lines", paramLabel = "N", description = "Rows to print. Default: 30.")
     private int lines = 30;
 
     private final PrintWriter out;
@@ -41,7 +51,10 @@ final class TopCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        boolean repeats = !once && Boolean.getBoolean("garboard.terminal");
+        if (lines < 0) {
+            throw new ParameterException(spec.commandLine(), "--lines: " + lines + " (expected: 0 or more)");
+        }
+        boolean repeats = !once && !output.isJson() && Boolean.getBoolean("garboard.terminal");
         try (MemberClient client = member.open()) {
             // The first question begins the counting.
             TrafficResponse traffic = ask(client);
@@ -51,7 +64,11 @@ final class TopCommand implements Callable<Integer> {
                     traffic = ask(client);
                 } while (traffic.getPeriodMillis() == 0);
                 out.print(repeats ? CLEAR : "");
-                print(traffic);
+                if (output.isJson()) {
+                    output.json(json(traffic));
+                } else {
+                    print(traffic);
+                }
             } while (repeats);
         }
         return 0;
@@ -80,5 +97,24 @@ final class TopCommand implements Callable<Integer> {
                         new TextTable.Figure("%.1f", flow.getTotalMicros() / 1e3 / Math.max(1, flow.getRequests()))));
         out.print(table);
         out.flush();
+    }
+
+    private ObjectNode json(TrafficResponse traffic) {
+        ObjectNode json = Output.object()
+                .put("periodMillis", traffic.getPeriodMillis())
+                .put(
+                        "requests",
+                        traffic.getFlowsList().stream()
+                                .mapToLong(Flow::getRequests)
+                                .sum());
+        ArrayNode flows = json.putArray("flows");
+        traffic.getFlowsList().stream().limit(lines).forEach(flow -> flows.addObject()
+                .put("operation", flow.getOperation())
+                .put("resource", flow.getResource())
+                .put("namespace", flow.getNamespace())
+                .put("client", flow.getClient())
+                .put("requests", flow.getRequests())
+                .put("totalMicros", flow.getTotalMicros()));
+        return json;
     }
 }

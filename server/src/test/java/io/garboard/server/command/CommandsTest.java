@@ -12,22 +12,27 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class CommandsTest {
 
     private final ByteArrayOutputStream out = new ByteArrayOutputStream();
     private final ByteArrayOutputStream err = new ByteArrayOutputStream();
+    private final Map<String, String> environment = new HashMap<>(Map.of("ETCDCTL_ENDPOINTS", "127.0.0.1:1"));
 
     private int run(String... arguments) {
         out.reset();
         err.reset();
         return Commands.run(
                 List.of(arguments),
+                environment,
                 new PrintStream(out, true, StandardCharsets.UTF_8),
                 new PrintStream(err, true, StandardCharsets.UTF_8));
     }
@@ -139,5 +144,53 @@ class CommandsTest {
         assertThat(run("migrate", "--from", "http://127.0.0.1:1", "--save", "x", "--user", "secret"))
                 .isEqualTo(1);
         assertThat(err()).contains("--user: ", "NAME:PASSWORD").doesNotContain("secret");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+        snapshot status DIR/none                                    | none: no such file
+        --endpoints x snapshot -w json status DIR/none              | none: no such file
+        --data-dir DIR/data snapshot restore DIR/none               | none: no such file
+        snapshot status DIR/junk                                    | junk
+        snapshot save DIR                                           | is a directory
+        snapshot save DIR/none/file                                 | no such file
+        backup list --backup-config DIR/none                        | none
+        backup list --backup-config DIR/junk                        | junk
+        keyring trim-local --file DIR/none                          | none
+        space --cacert DIR/none                                     | none
+        space --cacert DIR/junk                                     | garboard:
+        space --insecure-transport=false                            | https://127.0.0.1:1
+        --insecure-transport space                                  | http://127.0.0.1:1
+        space --endpoints unix://DIR/none --endpoints 127.0.0.1:1   | no such socket
+        space --endpoints http://root:hunter2@127.0.0.1:1           | connection refused
+        space --endpoints ftp://127.0.0.1:1                         | scheme must be
+        backup now --endpoints ,                                    | --endpoints is empty
+        space --discovery-srv example.invalid                       | use --endpoints
+        space --command-timeout 5                                   | such as 5s
+        space --lines -1                                            | 0 or more
+        top -w fields                                               | use -w json
+        --pasword hunter2 space                                     | unknown flag: --pasword
+        space --pasword=hunter2                                     | unknown flag: --pasword
+        space --user root hunter2                                   | too many arguments
+        space --cacert --user=root:hunter2                          | --cacert
+        --user root:hunter2 spcae                                   | unknown command "spcae"
+        --name a server                                             | put the flags after
+        """)
+    void badInputGetsItsCauseWithoutClassNamesOrSecrets(String line, String cause, @TempDir Path directory)
+            throws IOException {
+        Files.write(directory.resolve("junk"), new byte[] {-1, 0, 27});
+        assertThat(run(line.replace("DIR", directory.toString()).split(" "))).isNotZero();
+        assertThat(err().lines().findFirst().orElseThrow()).contains(cause);
+        assertThat(err()).doesNotContain("Exception", "\tat ", "unexpected error", "hunter2");
+        assertThat(out()).isEmpty();
+    }
+
+    @Test
+    void aBadVariableIsNamedAndAFlagOverridesIt() {
+        environment.put("ETCDCTL_DIAL_TIMEOUT", "\033[2J\n");
+        assertThat(run("space")).isEqualTo(ExitCode.USAGE);
+        assertThat(err()).startsWith("ETCDCTL_DIAL_TIMEOUT: '\\u001b[2J\\n'");
+        assertThat(run("space", "--dial-timeout=1m")).isEqualTo(ExitCode.START_FAILED);
+        assertThat(err()).contains("connection refused");
     }
 }

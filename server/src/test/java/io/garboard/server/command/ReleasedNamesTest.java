@@ -47,7 +47,7 @@ class ReleasedNamesTest {
 
     @Test
     void commandsAndFlags() throws Exception {
-        CommandLine root = new Commands(System.out, System.err).commands;
+        CommandLine root = new Commands(Map.of(), System.out, System.err).commands;
         assertAllExist("commands.txt", (path, flag) -> {
             CommandLine command = root;
             for (String name : path) {

@@ -95,8 +95,8 @@ class SnapshotTest {
             leases = leases(client);
         }
         for (String output : List.of("simple", "json", "table", "fields")) {
-            assertThat(Tool.GARBOARD.output("snapshot", "status", file.toString(), "-w", output))
-                    .isEqualTo(Tool.ETCDUTL.output("snapshot", "status", file.toString(), "-w", output));
+            assertThat(statusWithoutKeys(Tool.GARBOARD, file, output))
+                    .isEqualTo(statusWithoutKeys(Tool.ETCDUTL, file, output));
         }
         try (ServerProcess target = ServerProcess.prepare(to)) {
             restore(target, file);
@@ -303,6 +303,13 @@ class SnapshotTest {
 
     private static long put(EtcdClient client, String key, int valueBytes, long lease) {
         return client.kv().put(request(key, valueBytes, lease)).getHeader().getRevision();
+    }
+
+    /** etcdutl 3.5 counts rows, not live keys. CommandLineTest checks both counts. */
+    private static String statusWithoutKeys(Tool tool, Path file, String format)
+            throws IOException, InterruptedException {
+        return tool.output("snapshot", "status", file.toString(), "-w", format)
+                .replaceAll(",\"total(Key|Rows)\":\\d+|(?<=\"Keys\" : )\\d+| +\\d+(?=(,| │) +[\\d.]+ .?B)", "");
     }
 
     private static long revision(Path file) throws IOException, InterruptedException {

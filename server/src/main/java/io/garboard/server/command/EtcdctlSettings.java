@@ -1,0 +1,72 @@
+package io.garboard.server.command;
+
+import io.garboard.server.flags.FlagException;
+import io.garboard.server.flags.GoLiterals;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParameterException;
+
+/** Reads a setting from its flag or, if that is absent, from its {@code ETCDCTL_*} variable. */
+final class EtcdctlSettings {
+    private final CommandSpec command;
+    private final Map<String, String> environment;
+
+    EtcdctlSettings(CommandSpec command) {
+        this.command = command;
+        this.environment = ((Commands) command.root().userObject()).environment;
+    }
+
+    /** An empty variable counts as unset, as in etcdctl. */
+    @Nullable
+    String text(String flag, @Nullable Object given) {
+        if (given != null) {
+            return given.toString();
+        }
+        String value = environment.getOrDefault(variable(flag), "");
+        return value.isEmpty() ? null : value;
+    }
+
+    @Nullable
+    Path path(String flag, @Nullable Path given) {
+        String text = text(flag, given);
+        return text == null ? null : Path.of(text);
+    }
+
+    boolean bool(String flag, @Nullable Boolean given, boolean otherwise) {
+        return switch (Objects.requireNonNullElse(text(flag, given), "").toLowerCase(Locale.ROOT)) {
+            case "" -> otherwise;
+            case "1", "t", "true" -> true;
+            case "0", "f", "false" -> false;
+            default -> throw invalid(flag, given, "true or false");
+        };
+    }
+
+    /** Zero counts as unset. */
+    Duration duration(String flag, @Nullable String given, Duration otherwise) {
+        try {
+            Duration duration = GoLiterals.parseDuration(Objects.requireNonNullElse(text(flag, given), "0"));
+            if (duration.isNegative()) {
+                throw invalid(flag, given, "a positive duration");
+            }
+            return duration.isZero() ? otherwise : duration;
+        } catch (FlagException e) {
+            throw invalid(flag, given, "a duration such as 5s or 1m30s");
+        }
+    }
+
+    private ParameterException invalid(String flag, @Nullable Object given, String expected) {
+        return new ParameterException(
+                command.commandLine(),
+                (given == null ? variable(flag) : "--" + flag) + ": '" + text(flag, given) + "' (expected: " + expected
+                        + ")");
+    }
+
+    private static String variable(String flag) {
+        return "ETCDCTL_" + flag.toUpperCase(Locale.ROOT).replace('-', '_');
+    }
+}

@@ -1,0 +1,104 @@
+package io.garboard.server.command;
+
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.garboard.server.logging.Printable;
+import java.io.IOException;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** Prints a command's results in the format of {@code -w}, with control characters escaped. */
+final class Output {
+    enum Format {
+        SIMPLE,
+        JSON,
+        TABLE,
+        FIELDS
+    }
+
+    @Spec(Spec.Target.MIXEE)
+    @SuppressWarnings("NullAway.Init") // picocli sets it
+    private CommandSpec spec;
+
+    private Format format = Format.SIMPLE;
+
+    @Option(names = "--debug", description = "Print the stack trace of an error.")
+    boolean debug;
+
+    @Option(
+            names = {"-w", "--write-out"},
+            paramLabel = "FORMAT",
+            defaultValue = "simple",
+            description = "simple (default), json or table; snapshot status also takes fields.")
+    void format(Format wanted) {
+        if (wanted == Format.FIELDS && !spec.qualifiedName().endsWith("snapshot status")) {
+            throw new ParameterException(spec.commandLine(), "only snapshot status takes -w fields; use -w json");
+        }
+        format = wanted;
+    }
+
+    Format format() {
+        return format;
+    }
+
+    boolean isJson() {
+        return format == Format.JSON;
+    }
+
+    static ObjectNode object() {
+        return JsonNodeFactory.instance.objectNode();
+    }
+
+    /** Prints whichever of the two was asked for. */
+    void result(String line, ObjectNode fields) {
+        line(line);
+        json(fields);
+    }
+
+    /** Prints nothing with {@code -w json}. */
+    void line(String line) {
+        if (!isJson()) {
+            print(line);
+        }
+    }
+
+    /** Prints only with {@code -w json}. */
+    void json(ObjectNode fields) {
+        if (isJson()) {
+            print(fields.toString());
+        }
+    }
+
+    /** Prints text that has the right format already, keeping its newlines. */
+    void formatted(String text) {
+        for (String line : text.stripTrailing().split("\n", -1)) {
+            print(line);
+        }
+    }
+
+    void warn(String text) {
+        spec.commandLine().getErr().println("warning: " + Printable.escape(text));
+    }
+
+    Progress progress(String what) {
+        return Progress.start(spec.commandLine().getErr(), what);
+    }
+
+    interface Step<T> {
+        T run() throws IOException;
+    }
+
+    /** Shows the elapsed time of a step whose size is unknown. */
+    <T> T await(Step<T> step) throws IOException {
+        Progress progress = progress("");
+        try (progress) {
+            return step.run();
+        }
+    }
+
+    private void print(String line) {
+        spec.commandLine().getOut().println(Printable.escape(line));
+    }
+}
