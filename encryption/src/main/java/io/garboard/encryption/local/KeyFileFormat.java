@@ -61,6 +61,14 @@ final class KeyFileFormat {
                     end++;
                 }
                 lineNumber++;
+                int next = end + 1;
+                // Editors and password managers add carriage returns and blanks.
+                while (start < end && Character.isWhitespace(text[start])) {
+                    start++;
+                }
+                while (start < end && Character.isWhitespace(text[end - 1])) {
+                    end--;
+                }
                 if (end > start && text[start] != '#') {
                     if (headed) {
                         keys.add(readKey(text, start, end, lineNumber));
@@ -69,7 +77,7 @@ final class KeyFileFormat {
                         headed = true;
                     }
                 }
-                start = end + 1;
+                start = next;
             }
             checkIds(keys);
             done = true;

@@ -1,5 +1,6 @@
 package io.garboard.encryption.local;
 
+import io.garboard.encryption.config.TextFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -119,7 +120,7 @@ public final class LocalKeyFile {
         if (Files.size(path) > SIZE_BYTES_MAX) {
             throw new BadKeyFileException(path + " is no key file: it is larger than 1 MiB");
         }
-        byte[] text = Files.readAllBytes(path);
+        byte[] text = TextFiles.readSecret(path);
         try {
             return KeyFileFormat.read(text);
         } catch (IllegalArgumentException e) {

@@ -3,12 +3,12 @@ package io.garboard.encryption.pkcs11;
 import static io.garboard.spi.encryption.KeyServiceException.Kind.REFUSED;
 import static io.garboard.spi.encryption.KeyServiceException.Kind.UNAVAILABLE;
 
+import io.garboard.encryption.config.TextFiles;
 import io.garboard.spi.encryption.KeyServiceException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Optional;
@@ -49,7 +49,7 @@ final class Pin {
     private static char[] fromFile(Path path) throws KeyServiceException {
         byte[] bytes;
         try {
-            bytes = Files.readAllBytes(path);
+            bytes = TextFiles.readSecret(path);
         } catch (IOException e) {
             throw new KeyServiceException(UNAVAILABLE, "cannot read the PIN from " + path + ": " + e, e);
         }

@@ -3,9 +3,9 @@ package io.garboard.encryption.vault;
 import static io.garboard.spi.encryption.KeyServiceException.Kind.REFUSED;
 import static io.garboard.spi.encryption.KeyServiceException.Kind.UNAVAILABLE;
 
+import io.garboard.encryption.config.TextFiles;
 import io.garboard.spi.encryption.KeyServiceException;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
@@ -41,9 +41,10 @@ final class VaultToken {
 
     private static String fromFile(Path path) throws KeyServiceException {
         try {
-            return Files.readString(path);
+            return TextFiles.read(path);
         } catch (IOException e) {
-            throw new KeyServiceException(UNAVAILABLE, "cannot read Vault's token from " + path + ": " + e, e);
+            throw new KeyServiceException(
+                    UNAVAILABLE, "cannot read Vault's token from " + path + ": " + e.getMessage(), e);
         }
     }
 

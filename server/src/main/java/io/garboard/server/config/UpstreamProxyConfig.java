@@ -1,12 +1,12 @@
 package io.garboard.server.config;
 
 import io.garboard.client.UpstreamConfig;
+import io.garboard.encryption.config.TextFiles;
 import io.garboard.proxy.ProxyConfig;
 import io.garboard.proxy.tls.ClientTlsFiles;
 import io.garboard.proxy.tls.TlsConfig;
 import io.garboard.server.flags.FlagValues;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -75,7 +75,7 @@ public record UpstreamProxyConfig(
             return null;
         }
         try {
-            return UpstreamConfig.User.parse(Files.readString(file).strip());
+            return UpstreamConfig.User.parse(TextFiles.read(file).strip());
         } catch (IOException | IllegalArgumentException e) {
             throw new ConfigException("--upstream-user-file " + file + " cannot be read: " + e.getMessage(), e);
         }

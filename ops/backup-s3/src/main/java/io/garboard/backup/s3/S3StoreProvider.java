@@ -2,12 +2,14 @@ package io.garboard.backup.s3;
 
 import io.garboard.spi.backup.BackupStore;
 import io.garboard.spi.backup.BackupStoreProvider;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
 import java.net.Proxy;
 import java.net.ProxySelector;
 import java.net.URI;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -168,16 +170,18 @@ public final class S3StoreProvider implements BackupStoreProvider {
             this.path = path;
             try {
                 this.last = read();
-            } catch (RuntimeException e) {
+            } catch (IOException | RuntimeException e) {
                 throw new IOException(
                         CREDENTIALS_FILE + ": " + path + " cannot be read as a file of credentials: " + e.getMessage(),
                         e);
             }
         }
 
-        private ProfileFile read() {
+        private ProfileFile read() throws IOException {
+            // The SDK takes a byte order mark for part of the first line.
+            String text = new String(Files.readAllBytes(path), StandardCharsets.UTF_8).replaceFirst("^\uFEFF", "");
             return ProfileFile.builder()
-                    .content(path)
+                    .content(new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8)))
                     .type(ProfileFile.Type.CREDENTIALS)
                     .build();
         }
@@ -186,7 +190,7 @@ public final class S3StoreProvider implements BackupStoreProvider {
         public ProfileFile get() {
             try {
                 last = read();
-            } catch (RuntimeException e) {
+            } catch (IOException | RuntimeException e) {
                 // Whoever writes it is not done yet; if it stays so, the store says what it thinks of the old ones.
             }
             return last;

@@ -1,0 +1,62 @@
+package io.garboard.encryption.config;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+
+/** Reads text files as editors and shells save them: UTF-8, or whatever a byte order mark (BOM) announces. */
+public final class TextFiles {
+
+    private TextFiles() {}
+
+    /**
+     * The content without its BOM.
+     *
+     * @throws IOException with cause and next step, for the caller to put after the file's name
+     */
+    public static String read(Path file) throws IOException {
+        try {
+            ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
+            return skipBom(bytes).newDecoder().decode(bytes).toString();
+        } catch (NoSuchFileException e) {
+            throw new IOException("no such file; check the path", e);
+        } catch (AccessDeniedException e) {
+            throw new IOException("permission denied; check its owner and mode", e);
+        } catch (CharacterCodingException e) {
+            throw new IOException("invalid encoding; save it as UTF-8", e);
+        }
+    }
+
+    /** The content as UTF-8 without a BOM, in an array for the caller to wipe: a secret never becomes a String. */
+    public static byte[] readSecret(Path file) throws IOException {
+        ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
+        CharBuffer chars = skipBom(bytes).decode(bytes);
+        ByteBuffer utf8 = ByteBuffer.allocate(3 * chars.length());
+        StandardCharsets.UTF_8.newEncoder().encode(chars, utf8, true);
+        byte[] content = Arrays.copyOf(utf8.array(), utf8.position());
+        Arrays.fill(bytes.array(), (byte) 0);
+        Arrays.fill(chars.array(), '\0');
+        Arrays.fill(utf8.array(), (byte) 0);
+        return content;
+    }
+
+    private static Charset skipBom(ByteBuffer bytes) {
+        for (Charset charset : List.of(StandardCharsets.UTF_8, StandardCharsets.UTF_16LE, StandardCharsets.UTF_16BE)) {
+            ByteBuffer bom = charset.encode("\uFEFF");
+            if (bytes.limit() >= bom.limit() && bytes.slice(0, bom.limit()).equals(bom)) {
+                bytes.position(bom.limit());
+                return charset;
+            }
+        }
+        return StandardCharsets.UTF_8;
+    }
+}

@@ -1,0 +1,18 @@
+package io.garboard.encryption.pkcs11;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class PinTest {
+
+    @Test
+    void bomAndLineEndAreDroppedButBlanksStay(@TempDir Path directory) throws Exception {
+        Path file = Files.writeString(directory.resolve("pin"), "\uFEFF pïn \r\n");
+        assertThat(new Pin(Optional.of(file), "", name -> "").read()).isEqualTo(" pïn ".toCharArray());
+    }
+}
