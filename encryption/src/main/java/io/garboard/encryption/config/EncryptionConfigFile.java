@@ -2,7 +2,6 @@ package io.garboard.encryption.config;
 
 import io.garboard.encryption.config.YamlSection.InvalidConfigException;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -52,9 +51,9 @@ public final class EncryptionConfigFile {
     public EncryptionConfig read(Path file) throws InvalidConfigException {
         String text;
         try {
-            text = Files.readString(file);
+            text = TextFiles.read(file);
         } catch (IOException e) {
-            throw new InvalidConfigException("cannot read encryption configuration " + file + ": " + e, e);
+            throw new InvalidConfigException("cannot read encryption configuration " + file + ": " + e.getMessage(), e);
         }
         return parse(text, file.toString());
     }

@@ -9,12 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import org.snakeyaml.engine.v2.api.LoadSettings;
-import org.snakeyaml.engine.v2.api.lowlevel.Compose;
-import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 import org.snakeyaml.engine.v2.nodes.MappingNode;
 import org.snakeyaml.engine.v2.nodes.Node;
 import org.snakeyaml.engine.v2.nodes.NodeTuple;
@@ -26,9 +21,6 @@ import org.snakeyaml.engine.v2.nodes.SequenceNode;
  * what would be right. Immutable.
  */
 public final class YamlSection {
-
-    private static final String DURATION_FORM = "a whole number and ms, s, m, h or d";
-    private static final Pattern DURATION = Pattern.compile("(\\d{1,9})(ms|s|m|h|d)");
 
     private final String file;
     private final String name;
@@ -52,15 +44,13 @@ public final class YamlSection {
 
     /** Reads a document; messages call it {@code file}. */
     public static YamlSection read(String text, String file) throws InvalidConfigException {
-        try {
-            LoadSettings settings = LoadSettings.builder().setLabel(file).build();
-            Node document = new Compose(settings)
-                    .composeString(text)
-                    .orElseThrow(() -> new InvalidConfigException(file + " is empty"));
-            return new YamlSection(file, "the configuration", document);
-        } catch (YamlEngineException e) {
-            throw new InvalidConfigException(file + " is not YAML: " + e.getMessage(), e);
+        YamlDocument document = new YamlDocument(text, file);
+        // Like an unknown key: a lost value could leave Secrets in plaintext, or expire backups early.
+        if (!document.ambiguities().isEmpty()) {
+            throw new InvalidConfigException(document.ambiguities().get(0));
         }
+        Node root = document.root().orElseThrow(() -> new InvalidConfigException(file + " is empty"));
+        return new YamlSection(file, "the configuration", root);
     }
 
     /** The mapping {@code node}; {@code name} is what messages call it. */
@@ -72,10 +62,8 @@ public final class YamlSection {
             throw failure(node, name + " has to be a mapping of keys to values");
         }
         for (NodeTuple tuple : mapping.getValue()) {
-            String key = scalar(tuple.getKeyNode(), "a key");
-            if (fields.put(key, tuple.getValueNode()) != null) {
-                throw failure(tuple.getKeyNode(), "'" + key + "' is there twice");
-            }
+            String key = YamlDocument.key(tuple);
+            fields.put(key, tuple.getValueNode());
             keys.put(key, tuple.getKeyNode());
         }
     }
@@ -127,7 +115,7 @@ public final class YamlSection {
         if (value == null) {
             return fallback;
         }
-        return switch (scalar(value, key)) {
+        return switch (YamlScalars.bool(scalar(value, key))) {
             case "true" -> true;
             case "false" -> false;
             default -> throw badValue(value, key, "true or false");
@@ -141,7 +129,7 @@ public final class YamlSection {
             return fallback;
         }
         try {
-            int number = Integer.parseInt(scalar(value, key));
+            int number = Integer.parseInt(YamlScalars.integer(scalar(value, key)));
             if (number >= min && number <= max) {
                 return number;
             }
@@ -157,10 +145,11 @@ public final class YamlSection {
         if (value == null) {
             return fallback;
         }
-        Optional<Duration> parsed = parse(scalar(value, key))
+        Optional<Duration> parsed = Durations.parse(scalar(value, key))
                 .filter(duration -> duration.compareTo(min) >= 0 && duration.compareTo(max) <= 0);
         if (parsed.isEmpty()) {
-            throw badValue(value, key, DURATION_FORM + ", from " + min.toSeconds() + "s to " + max.toSeconds() + "s");
+            throw badValue(
+                    value, key, Durations.EXPECTED + ", from " + min.toSeconds() + "s to " + max.toSeconds() + "s");
         }
         return parsed.get();
     }
@@ -177,27 +166,10 @@ public final class YamlSection {
         if (text.equals(none)) {
             return Optional.empty();
         }
-        if (parse(text).isEmpty()) {
-            throw badValue(value, key, DURATION_FORM + ", or " + none);
+        if (Durations.parse(text).isEmpty()) {
+            throw badValue(value, key, Durations.EXPECTED + ", or " + none);
         }
         return Optional.of(duration(key, min, min, max));
-    }
-
-    /** As people write them: {@code 500ms}, {@code 90s}, {@code 15m}, {@code 12h}, {@code 30d}. */
-    private static Optional<Duration> parse(String text) {
-        Matcher matcher = DURATION.matcher(text);
-        if (!matcher.matches()) {
-            return Optional.empty();
-        }
-        long count = Long.parseLong(matcher.group(1));
-        return Optional.of(
-                switch (matcher.group(2)) {
-                    case "ms" -> Duration.ofMillis(count);
-                    case "s" -> Duration.ofSeconds(count);
-                    case "m" -> Duration.ofMinutes(count);
-                    case "h" -> Duration.ofHours(count);
-                    default -> Duration.ofDays(count);
-                });
     }
 
     /** A refusal that points at {@code key}, or at the section if it is not there. */
@@ -226,8 +198,6 @@ public final class YamlSection {
     }
 
     private InvalidConfigException failure(Node at, String message) {
-        String line =
-                at.getStartMark().map(mark -> ", line " + (mark.getLine() + 1)).orElse("");
-        return new InvalidConfigException(file + line + ": " + message);
+        return new InvalidConfigException(file + YamlDocument.line(at.getStartMark()) + ": " + message);
     }
 }

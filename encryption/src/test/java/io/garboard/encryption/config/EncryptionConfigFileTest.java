@@ -155,7 +155,7 @@ final class EncryptionConfigFileTest {
                 "'{keyService: {provider: local, keyFile: /k}, rewriteValuesPerSecond: 0}'|whole number from 1",
                 "'{keyService: {provider: local, keyFile: /k}, openedValuesMiB: -1}'|whole number from 0 to 1024",
                 "'{keyService: {provider: local, keyFile: /k}, openedValuesMiB: 32MiB}'|openedValuesMiB: '32MiB' (exp",
-                "'{keyService: {provider: local, keyFile: /k}, passThroughKubernetesEncrypted: no}'|true or false",
+                "'{keyService: {provider: local, keyFile: /k}, passThroughKubernetesEncrypted: maybe}'|true or false",
                 "'{keyService: {provider: local, keyFile: /k, timeout: 0s}}'|timeout: '0s'",
                 "'{keyService: {provider: local, keyFile: /k}, keyService: {}}'|'keyService' is there twice"
             })
@@ -163,6 +163,39 @@ final class EncryptionConfigFileTest {
         InvalidConfigException failure =
                 Assertions.catchThrowableOfType(InvalidConfigException.class, () -> parse(text));
         assertThat(failure).hasMessageStartingWith("test.yaml").hasMessageContaining(says);
+    }
+
+    @Test
+    void readsYamlLikeTheServersFile() throws Exception {
+        EncryptionConfig config = parse("""
+                keyService:
+                  <<: [{provider: local, timeout: 1s}, {provider: other, keyFile: "a\tb"}]
+                  timeout:\t1.5s\t# comment
+                \t
+                passThroughKubernetesEncrypted: Yes
+                dataKeyRotation: 1d1h30m
+                rewriteValuesPerSecond: 1e+03
+                openedValuesMiB: 010
+                openedValuesMiB: 010
+                ---
+                """);
+        assertThat(config.keyService().options()).containsEntry("keyFile", "a\tb");
+        assertThat(config.keyService().timeout()).hasMillis(1500);
+        assertThat(config.settings().passKubernetes()).isTrue();
+        assertThat(config.settings().rotateDekEvery()).hasMinutes(1530);
+        assertThat(config.settings().rewrittenRowsPerSecond()).isEqualTo(1000);
+        assertThat(config.settings().decryptedValuesMib()).isEqualTo(10);
+    }
+
+    @Test
+    void badYamlIsLocatedButNotQuoted() {
+        for (String bad :
+                List.of("a: \"hunter2", "a: *hunter2", "\ta: hunter2", "a: &a {<<: *a}", "<<: hunter2", "---\na: b")) {
+            assertThatThrownBy(() -> parse(SERVICE + bad))
+                    .hasMessageContaining(", line ")
+                    .hasMessageNotContaining("hunter2")
+                    .hasNoCause();
+        }
     }
 
     @Test

@@ -1,10 +1,10 @@
 package io.garboard.backup;
 
 import io.garboard.encryption.config.KeyServiceSettings;
+import io.garboard.encryption.config.TextFiles;
 import io.garboard.encryption.config.YamlSection;
 import io.garboard.spi.backup.BackupStoreProvider;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
@@ -62,7 +62,13 @@ public record BackupConfig(
 
     /** Reads a file. */
     public static BackupConfig read(Path file, BackupProviders providers) throws IOException {
-        return parse(Files.readString(file), file.toString(), providers);
+        String text;
+        try {
+            text = TextFiles.read(file);
+        } catch (IOException e) {
+            throw new IOException("cannot read backup configuration " + file + ": " + e.getMessage(), e);
+        }
+        return parse(text, file.toString(), providers);
     }
 
     static BackupConfig parse(String text, String name, BackupProviders providers) throws IOException {

@@ -37,7 +37,7 @@ class GoDurationTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", "5", "s", "5 s", "1h 2m", "1d", "--1s", "1s2", "PT5S", "99999999999h", "1s-1s"})
+    @ValueSource(strings = {"", "5", "s", "5 s", "1h 2m", "1w", "--1s", "1s2", "PT5S", "99999999999h", "1s-1s"})
     void refuses(String text) {
         assertThatThrownBy(() -> GoLiterals.parseDuration(text)).hasMessage("parse error");
     }

@@ -1,0 +1,170 @@
+package io.garboard.encryption.config;
+
+import io.garboard.encryption.config.YamlSection.InvalidConfigException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.snakeyaml.engine.v2.api.LoadSettings;
+import org.snakeyaml.engine.v2.api.lowlevel.Compose;
+import org.snakeyaml.engine.v2.exceptions.Mark;
+import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
+import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
+import org.snakeyaml.engine.v2.nodes.MappingNode;
+import org.snakeyaml.engine.v2.nodes.Node;
+import org.snakeyaml.engine.v2.nodes.NodeTuple;
+import org.snakeyaml.engine.v2.nodes.ScalarNode;
+import org.snakeyaml.engine.v2.nodes.SequenceNode;
+import org.snakeyaml.engine.v2.nodes.Tag;
+
+/**
+ * Parses every configuration file as etcd parses its own: the first document counts, merge keys apply, and the last of
+ * duplicate keys wins. Errors name the line without quoting it, since it may hold a password.
+ */
+public final class YamlDocument {
+
+    private static final int DEPTH_MAX = 100;
+
+    private final String file;
+    private final List<String> ambiguities = new ArrayList<>();
+    private final Optional<Node> root;
+
+    /** Parses {@code text}; messages call it {@code file}. */
+    public YamlDocument(String text, String file) throws InvalidConfigException {
+        this.file = file;
+        List<Node> documents = compose(text);
+        this.root = documents.stream().findFirst();
+        if (root.isPresent()) {
+            resolve(root.get(), 0);
+        }
+        if (documents.size() > 1) {
+            ambiguities.add(at(documents.get(1)) + "only the first YAML document is read; remove the --- above");
+        }
+    }
+
+    /** Empty for a file without content. Its mappings have unique scalar keys and no merge keys. */
+    public Optional<Node> root() {
+        return root;
+    }
+
+    /** One message for each value that lost to another, which its author may not expect. */
+    public List<String> ambiguities() {
+        return List.copyOf(ambiguities);
+    }
+
+    /** The key of a field in any mapping of {@link #root}. */
+    public static String key(NodeTuple field) {
+        return ((ScalarNode) field.getKeyNode()).getValue();
+    }
+
+    private List<Node> compose(String original) throws InvalidConfigException {
+        StringBuilder text = new StringBuilder(original);
+        while (true) {
+            try {
+                List<Node> documents = new ArrayList<>();
+                new Compose(LoadSettings.builder().build())
+                        .composeAllFromString(text.toString())
+                        .forEach(documents::add);
+                documents.removeIf(document -> document.getTag().equals(Tag.NULL));
+                return documents;
+            } catch (MarkedYamlEngineException e) {
+                Optional<Mark> mark = e.getProblemMark();
+                if (mark.isEmpty() || !replaceTab(text, mark.get())) {
+                    // An unquoted password that starts with * reads as an alias.
+                    String problem = e.getProblem().replaceFirst("(undefined alias).*", "$1");
+                    throw new InvalidConfigException(
+                            file + " is not YAML" + line(mark) + ": " + problem + "; check indentation and quotes");
+                }
+            } catch (YamlEngineException e) {
+                throw new InvalidConfigException(file + " is not YAML: " + e.getMessage(), e);
+            }
+        }
+    }
+
+    /** YAML allows tabs between tokens, but the library stops at them. Tabs in values and indentation stay. */
+    private static boolean replaceTab(StringBuilder text, Mark mark) {
+        int index = text.offsetByCodePoints(0, mark.getIndex());
+        if (index == text.length() || text.charAt(index) != '\t') {
+            return false;
+        }
+        String before = text.substring(text.lastIndexOf("\n", index) + 1, index);
+        String after = text.substring(index).lines().findFirst().orElse("").strip();
+        // Indentation means nothing in a JSON file.
+        boolean json = text.charAt(0) == '{';
+        if (!json && before.isBlank() && !after.isEmpty() && !after.startsWith("#")) {
+            return false;
+        }
+        text.setCharAt(index, ' ');
+        return true;
+    }
+
+    private void resolve(Node node, int depth) throws InvalidConfigException {
+        if (depth > DEPTH_MAX) {
+            throw new InvalidConfigException(at(node) + "nested too deeply; remove the alias that contains itself");
+        }
+        if (node instanceof SequenceNode sequence) {
+            for (Node item : sequence.getValue()) {
+                resolve(item, depth + 1);
+            }
+        } else if (node instanceof MappingNode mapping) {
+            for (NodeTuple field : mapping.getValue()) {
+                resolve(field.getValueNode(), depth + 1);
+            }
+            mapping.setValue(flatten(mapping));
+        }
+    }
+
+    private List<NodeTuple> flatten(MappingNode mapping) throws InvalidConfigException {
+        Map<String, NodeTuple> own = new LinkedHashMap<>();
+        Map<String, NodeTuple> all = new LinkedHashMap<>();
+        for (NodeTuple field : mapping.getValue()) {
+            if (!(field.getKeyNode() instanceof ScalarNode key)) {
+                throw new InvalidConfigException(at(field.getKeyNode()) + "a key has to be a single value");
+            }
+            if (key.getValue().equals("<<")) {
+                for (NodeTuple merged : merged(field.getValueNode())) {
+                    // YAML lets the explicit key win; etcd's parser, whichever comes last.
+                    noteConflict(own.get(key(merged)), merged, "overrides a later merge key; put << first");
+                    all.put(key(merged), merged);
+                }
+            } else {
+                noteConflict(own.put(key.getValue(), field), field, "is there twice; remove one");
+            }
+        }
+        all.putAll(own);
+        return new ArrayList<>(all.values());
+    }
+
+    private List<NodeTuple> merged(Node value) throws InvalidConfigException {
+        Map<String, NodeTuple> fields = new LinkedHashMap<>();
+        for (Node source : value instanceof SequenceNode list ? list.getValue() : List.of(value)) {
+            if (!(source instanceof MappingNode mapping)) {
+                throw new InvalidConfigException(at(source) + "<< takes a mapping or a list of them, as in <<: *name");
+            }
+            mapping.getValue().forEach(field -> fields.putIfAbsent(key(field), field));
+        }
+        return List.copyOf(fields.values());
+    }
+
+    private void noteConflict(@Nullable NodeTuple earlier, NodeTuple later, String message) {
+        if (earlier != null && !isSame(earlier.getValueNode(), later.getValueNode())) {
+            ambiguities.add(at(earlier.getKeyNode()) + "'" + key(earlier) + "' " + message);
+        }
+    }
+
+    private static boolean isSame(Node one, Node other) {
+        return one instanceof ScalarNode a
+                && other instanceof ScalarNode b
+                && a.getValue().equals(b.getValue());
+    }
+
+    private String at(Node node) {
+        return file + line(node.getStartMark()) + ": ";
+    }
+
+    static String line(Optional<Mark> mark) {
+        return mark.map(at -> ", line " + (at.getLine() + 1)).orElse("");
+    }
+}
