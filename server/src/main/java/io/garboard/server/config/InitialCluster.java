@@ -2,14 +2,19 @@ package io.garboard.server.config;
 
 import io.garboard.client.ListenUrl;
 import io.garboard.server.flags.FlagValues;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The cluster that a member founds or joins. Whether the flags fit together is asked only of a member without a log: those
@@ -58,6 +63,9 @@ public record InitialCluster(
     private static Map<String, List<String>> parse(String text) throws ConfigException {
         Map<String, List<String>> members = new LinkedHashMap<>();
         for (String entry : text.split(",", -1)) {
+            if (entry.isBlank() && !text.isBlank()) {
+                continue;
+            }
             int equals = entry.indexOf('=');
             if (equals <= 0 || equals == entry.length() - 1) {
                 throw new ConfigException("--initial-cluster \"" + text + "\" is not of the form NAME=URL,…");
@@ -88,6 +96,21 @@ public record InitialCluster(
                 .flatMap(entry -> entry.getValue().stream())
                 .sorted()
                 .toList();
+    }
+
+    /** The name of the member with these peer URLs; null if none has them. Resolves hosts only if no spelling matches. */
+    public @Nullable String nameOf(List<String> urls) {
+        return find(listed -> Set.copyOf(listed).equals(Set.copyOf(urls)))
+                .or(() -> find(listed -> difference(listed, urls, "").isEmpty()
+                        && difference(urls, listed, "").isEmpty()))
+                .orElse(null);
+    }
+
+    private Optional<String> find(Predicate<List<String>> matches) {
+        return members.entrySet().stream()
+                .filter(entry -> matches.test(entry.getValue()))
+                .map(Map.Entry::getKey)
+                .findFirst();
     }
 
     /** For a member that founds a cluster, alone or with others. */
@@ -122,7 +145,27 @@ public record InitialCluster(
     private static String difference(List<String> left, List<String> right, String prefix) {
         Set<String> only = new TreeSet<>(left);
         right.forEach(only::remove);
+        only.removeIf(url -> right.stream().anyMatch(other -> isSameAddress(url, other)));
         return only.stream().map(url -> prefix + url).collect(Collectors.joining(","));
+    }
+
+    /** As in etcd, URLs that are spelled differently are compared by what their hosts resolve to. */
+    private static boolean isSameAddress(String url, String other) {
+        ListenUrl a = ListenUrl.parse(url);
+        ListenUrl b = ListenUrl.parse(other);
+        if (a.scheme() != b.scheme()
+                || a.port() != b.port()
+                || a.scheme().isUnix()
+                || a.isHostMissing()
+                || b.isHostMissing()) {
+            return false;
+        }
+        try {
+            return a.host().equalsIgnoreCase(b.host())
+                    || InetAddress.getByName(a.host()).equals(InetAddress.getByName(b.host()));
+        } catch (UnknownHostException e) {
+            return false;
+        }
     }
 
     private static String text(Map<String, List<String>> members) {
