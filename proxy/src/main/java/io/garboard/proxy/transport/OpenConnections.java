@@ -38,8 +38,10 @@ public final class OpenConnections {
 
     /** Has a server count its connections here; they are guarded by the rules. */
     public void configure(ServerBuilder server, ConnectionGuard.Rules rules) {
-        server.maxNumConnections(limits.maxConnections() + LEAVING)
-                .childChannelPipelineCustomizer(pipeline -> ConnectionGuard.install(pipeline, rules, this));
+        server.maxNumConnections(limits.maxConnections() + LEAVING).childChannelPipelineCustomizer(pipeline -> {
+            SocketOptions.keepAlive(pipeline.channel());
+            ConnectionGuard.install(pipeline, rules, this);
+        });
     }
 
     ConnectionLimits limits() {
