@@ -15,6 +15,7 @@ import io.garboard.proxy.tls.ReloadingTls;
 import io.garboard.proxy.transport.EventLoops;
 import io.garboard.proxy.transport.FrameService;
 import io.garboard.proxy.transport.OpenConnections;
+import io.garboard.proxy.transport.SocketOptions;
 import io.garboard.proxy.transport.TransportSettings;
 import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import java.io.IOException;
@@ -158,6 +159,10 @@ final class Listeners {
         new TransportSettings(limits, config.keepalive(), connections, streams).configure(builder);
         if (tls != null && urls.stream().anyMatch(url -> url.scheme().isTls())) {
             tls.configure(builder);
+        }
+        // Not for the console: another process on its port would be sent the token.
+        if (config.reusePort() && connections.equals(clients)) {
+            SocketOptions.reusePort(builder);
         }
         ListenerPorts.add(urls, builder);
         services.accept(builder);

@@ -1,6 +1,7 @@
 package io.garboard.proxy;
 
 import io.garboard.client.ListenUrl;
+import io.garboard.proxy.console.ConsoleToken;
 import io.garboard.proxy.tls.TlsConfig;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -12,6 +13,8 @@ import org.jspecify.annotations.Nullable;
  * @param httpUrls where HTTP is served apart from gRPC; usually empty
  * @param metricsUrls where only metrics and health are served; may be empty
  * @param consoleUrls where the console in the browser is; empty for nowhere
+ * @param consoleToken required of every console request; null for none
+ * @param reusePort whether client listeners set SO_REUSEPORT
  * @param tls for the listeners whose scheme asks for it; null if there is none
  * @param connections what the connections of clients may take
  * @param jsonGateway whether the API is served in JSON, too (etcd's {@code --enable-grpc-gateway})
@@ -26,6 +29,8 @@ public record ProxyConfig(
         List<ListenUrl> httpUrls,
         List<ListenUrl> metricsUrls,
         List<ListenUrl> consoleUrls,
+        @Nullable ConsoleToken consoleToken,
+        boolean reusePort,
         @Nullable TlsConfig tls,
         RequestLimits limits,
         ConnectionLimits connections,
@@ -65,6 +70,8 @@ public record ProxyConfig(
                 httpUrls,
                 metricsUrls,
                 consoleUrls,
+                consoleToken,
+                reusePort,
                 tls,
                 limits,
                 connections,
@@ -104,6 +111,8 @@ public record ProxyConfig(
         private List<ListenUrl> httpUrls = List.of();
         private List<ListenUrl> metricsUrls = List.of();
         private List<ListenUrl> consoleUrls = List.of();
+        private @Nullable ConsoleToken consoleToken;
+        private boolean reusePort;
         private @Nullable TlsConfig tls;
         private RequestLimits limits = RequestLimits.DEFAULT;
         private ConnectionLimits connections = ConnectionLimits.DEFAULT;
@@ -131,6 +140,16 @@ public record ProxyConfig(
 
         public Builder consoleUrls(List<ListenUrl> urls) {
             this.consoleUrls = urls;
+            return this;
+        }
+
+        public Builder consoleToken(@Nullable ConsoleToken token) {
+            this.consoleToken = token;
+            return this;
+        }
+
+        public Builder reusePort(boolean reuse) {
+            this.reusePort = reuse;
             return this;
         }
 
@@ -195,6 +214,8 @@ public record ProxyConfig(
                     httpUrls,
                     metricsUrls,
                     consoleUrls,
+                    consoleToken,
+                    reusePort,
                     tls,
                     limits,
                     connections,

@@ -92,7 +92,7 @@ public final class ProxyServer {
         int maxMessageBytes = config.limits().maxMessageBytes();
         GrpcService grpc = new GrpcService(methods, maxMessageBytes, callers);
         JsonGateway gateway = new JsonGateway(methods, maxMessageBytes, callers, member.auth()::takesCertificates);
-        ConsolePages pages = new ConsolePages(gateway, config.consoleUrls(), config.access());
+        ConsolePages pages = new ConsolePages(gateway, config);
         HttpEndpoints http = new HttpEndpoints(
                 member,
                 config,

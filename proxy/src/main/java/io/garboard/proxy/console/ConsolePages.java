@@ -9,10 +9,11 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.file.FileService;
 import io.garboard.client.ListenUrl;
 import io.garboard.proxy.AccessRules;
+import io.garboard.proxy.ProxyConfig;
 import io.garboard.proxy.http.AccessControl;
 import io.garboard.proxy.json.JsonGateway;
+import io.garboard.proxy.tls.TlsConfig;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
@@ -33,18 +34,15 @@ public final class ConsolePages {
 
     private final JsonGateway gateway;
     private final AccessRules access;
+    private final ProxyConfig config;
 
-    /**
-     * Prepares them.
-     *
-     * @param urls where the console listens
-     * @param access of the clients: the host names that it lists hold here as well
-     */
-    public ConsolePages(JsonGateway gateway, List<ListenUrl> urls, AccessRules access) {
+    /** The host names that {@code config} allows for clients hold here as well. */
+    public ConsolePages(JsonGateway gateway, ProxyConfig config) {
+        this.config = config;
         this.gateway = gateway.forConsole();
         Set<String> hosts = new HashSet<>(Set.of("localhost", "127.0.0.1", "::1"));
-        urls.forEach(url -> hosts.add(url.host()));
-        hosts.addAll(access.hostWhitelist());
+        config.consoleUrls().forEach(url -> hosts.add(url.host()));
+        hosts.addAll(config.access().hostWhitelist());
         hosts.remove("*");
         this.access = AccessRules.ownPages(hosts);
     }
@@ -55,6 +53,24 @@ public final class ConsolePages {
         server.serviceUnder("/v3/", new AccessControl(this::ask, access));
         server.serviceUnder("/lib/", page(FileService.of(resources, LIBRARY)));
         server.serviceUnder("/", page(FileService.of(resources, PAGES)));
+        ConsoleToken token = config.consoleToken();
+        if (token != null) {
+            server.decorator(token::guard);
+        }
+        for (ListenUrl url : config.consoleUrls()) {
+            if (isOpen(url.scheme().isTls())) {
+                LOG.warn(
+                        "the console at {} requires no token or client certificate: unless etcd authentication is"
+                                + " enabled, anyone who can connect can read objects and run maintenance;"
+                                + " set --console-token-file",
+                        url);
+            }
+        }
+    }
+
+    private boolean isOpen(boolean overTls) {
+        TlsConfig tls = config.tls();
+        return config.consoleToken() == null && !(overTls && tls != null && tls.demandsClientCertificate());
     }
 
     private HttpResponse ask(ServiceRequestContext ctx, HttpRequest request) {
@@ -62,6 +78,10 @@ public final class ConsolePages {
         if (!own.headers().contains(HttpHeaderNames.ORIGIN)
                 && CHANGES.matcher(ctx.path()).matches()) {
             LOG.info("asked in the console: path={} client={}", ctx.path(), ctx.remoteAddress());
+        }
+        if (isOpen(ctx.sessionProtocol().isTls())) {
+            // For the page's warning.
+            ctx.setAdditionalResponseHeader("garboard-console-open", "true");
         }
         return gateway.answer(ctx, own, access);
     }

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param listenUrls where other members connect
  * @param tls for listeners and for calls to URLs whose scheme asks for it; null if there is none
  * @param versions answered on {@code GET /version}
+ * @param reusePort whether listeners set SO_REUSEPORT
  */
 public record PeerConfig(
         long clusterId,
@@ -20,7 +21,8 @@ public record PeerConfig(
         @Nullable PeerTlsConfig tls,
         Versions versions,
         Timing timing,
-        Limits limits) {
+        Limits limits,
+        boolean reusePort) {
 
     public PeerConfig {
         listenUrls = List.copyOf(listenUrls);
@@ -30,6 +32,18 @@ public record PeerConfig(
                         + ": KeyFile and CertFile are not presented (--peer-cert-file, --peer-key-file)");
             }
         }
+    }
+
+    /** Without SO_REUSEPORT. */
+    public PeerConfig(
+            long clusterId,
+            long memberId,
+            List<ListenUrl> listenUrls,
+            @Nullable PeerTlsConfig tls,
+            Versions versions,
+            Timing timing,
+            Limits limits) {
+        this(clusterId, memberId, listenUrls, tls, versions, timing, limits, false);
     }
 
     /** With default times and limits. */

@@ -22,6 +22,7 @@ import io.garboard.proxy.transport.EventLoops;
 import io.garboard.proxy.transport.FrameService;
 import io.garboard.proxy.transport.OpenConnections;
 import io.garboard.proxy.transport.PingPolicy;
+import io.garboard.proxy.transport.SocketOptions;
 import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import java.io.IOException;
 import java.time.Duration;
@@ -112,6 +113,9 @@ final class PeerListeners {
                         FrameService.NONE));
         if (tls != null && wanted.stream().anyMatch(url -> url.scheme().isTls())) {
             tls.configure(builder);
+        }
+        if (context.config().reusePort()) {
+            SocketOptions.reusePort(builder);
         }
         ListenerPorts.add(wanted, builder);
         services(builder);

@@ -3,11 +3,13 @@ package io.garboard.server.config;
 import io.garboard.client.ListenUrl;
 import io.garboard.core.member.EtcdVersion;
 import io.garboard.core.wal.WalIdentity;
+import io.garboard.encryption.config.TextFiles;
 import io.garboard.proxy.AccessRules;
 import io.garboard.proxy.Keepalive;
 import io.garboard.proxy.ProxyConfig;
 import io.garboard.proxy.RequestLimits;
 import io.garboard.proxy.Versions;
+import io.garboard.proxy.console.ConsoleToken;
 import io.garboard.proxy.peer.PeerConfig;
 import io.garboard.proxy.tls.PeerTlsConfig;
 import io.garboard.proxy.tls.TlsConfig;
@@ -62,7 +64,8 @@ public final class ProxyFlags {
                 peerTls,
                 VERSIONS,
                 peerTiming,
-                PeerConfig.Limits.DEFAULT);
+                PeerConfig.Limits.DEFAULT,
+                api.reusePort());
     }
 
     /** Null if no file is given. */
@@ -87,6 +90,8 @@ public final class ProxyFlags {
                 .httpUrls(BoundedFlags.listeners(flags, "listen-client-http-urls"))
                 .metricsUrls(BoundedFlags.listeners(flags, "listen-metrics-urls"))
                 .consoleUrls(BoundedFlags.listeners(flags, "console-listen-url"))
+                .consoleToken(consoleToken(flags.path("console-token-file")))
+                .reusePort(flags.bool("socket-reuse-port"))
                 .tls(tls)
                 .limits(new RequestLimits(
                         BoundedFlags.number(flags, "max-request-bytes", 1, MAX_INT_FLAG),
@@ -106,6 +111,14 @@ public final class ProxyFlags {
                         flags.duration("warning-unary-request-duration").toMillis())
                 .electionTimeoutMillis(flags.number("election-timeout"))
                 .arguments(shownArguments);
+    }
+
+    private static @Nullable ConsoleToken consoleToken(@Nullable Path file) throws ConfigException {
+        try {
+            return file == null ? null : new ConsoleToken(TextFiles.read(file).strip());
+        } catch (IOException | IllegalArgumentException e) {
+            throw new ConfigException("--console-token-file " + file + ": " + e.getMessage(), e);
+        }
     }
 
     private static long silenceMillis(FlagValues flags) throws ConfigException {

@@ -31,7 +31,8 @@ public final class ServerFlags {
     private static final String NO_TRACING = "this version sends no traces";
 
     /** An engine's options may be a password, and a token is easily taken for one. */
-    private static final Set<String> SECRET = Set.of("backend-option", "initial-cluster-token");
+    private static final Set<String> SECRET =
+            Set.of("backend-option", "initial-cluster-token", "discovery-user", "discovery-password");
 
     private static final Set<String> NOT_FOR_PROXY = Set.of("backend", "backend-option", "backup-config");
 
@@ -53,7 +54,10 @@ public final class ServerFlags {
             "client-cert-auth",
             "trusted-ca-file",
             "client-crl-file",
+            "client-cert-allowed-cn",
             "client-cert-allowed-hostname",
+            "socket-reuse-port",
+            "socket-reuse-address",
             "cipher-suites",
             "tls-min-version",
             "tls-max-version",
@@ -294,7 +298,7 @@ public final class ServerFlags {
         flag("max-txn-ops", UINT, "128", "Most operations in a transaction.");
         flag("max-request-bytes", UINT, "1572864", "Largest request a client may send.");
         flag("memory-mlock", BOOL, "false", "Lock all memory pages.")
-                .isRejected("a JVM cannot lock its pages; keep the process from swapping instead (MemorySwapMax=0 in"
+                .hasNoEffect("a JVM cannot lock its pages; keep the process from swapping instead (MemorySwapMax=0 in"
                         + " systemd)");
     }
 
@@ -303,10 +307,8 @@ public final class ServerFlags {
         flag("grpc-keepalive-min-time", DURATION, "5s", "Shortest interval at which a client may ping.");
         flag("grpc-keepalive-interval", DURATION, "2h", "Interval of pings to a silent client; 0 for none.");
         flag("grpc-keepalive-timeout", DURATION, "20s", "Wait for the answer to such a ping; 0 for no end.");
-        flag("socket-reuse-port", BOOL, "false", "Set SO_REUSEPORT on listeners.")
-                .isRejected("two servers on one port would share its clients, and could not share their data");
-        flag("socket-reuse-address", BOOL, "false", "Set SO_REUSEADDR on listeners.")
-                .hasNoEffect("listeners always have it");
+        flag("socket-reuse-port", BOOL, "false", "Set SO_REUSEPORT on listeners.");
+        flag("socket-reuse-address", BOOL, "false", "Set SO_REUSEADDR on listeners.");
         flag("enable-grpc-gateway", BOOL, "true", "Serve the API in JSON, too, under /v3/.");
     }
 
@@ -347,28 +349,28 @@ public final class ServerFlags {
                 .isRejected(NO_DISCOVERY);
         flag("discovery-token", STRING, "", "Token of the cluster to discover.").isRejected(NO_DISCOVERY);
         flag("discovery-dial-timeout", DURATION, "2s", "Timeout of a connection to it.")
-                .isRejected(NO_DISCOVERY);
+                .hasNoEffect(NO_DISCOVERY);
         flag("discovery-request-timeout", DURATION, "5s", "Timeout of a request to it.")
-                .isRejected(NO_DISCOVERY);
+                .hasNoEffect(NO_DISCOVERY);
         flag("discovery-keepalive-time", DURATION, "2s", "Interval of pings to it.")
-                .isRejected(NO_DISCOVERY);
+                .hasNoEffect(NO_DISCOVERY);
         flag("discovery-keepalive-timeout", DURATION, "6s", "Wait for the answer to a ping.")
-                .isRejected(NO_DISCOVERY);
+                .hasNoEffect(NO_DISCOVERY);
         flag("discovery-insecure-transport", BOOL, "true", "Talk to it without TLS.")
-                .isRejected(NO_DISCOVERY);
+                .hasNoEffect(NO_DISCOVERY);
         flag("discovery-insecure-skip-tls-verify", BOOL, "false", "Do not verify its certificate.")
-                .isRejected(NO_DISCOVERY);
-        flag("discovery-cert", STRING, "", "Client certificate for it.").isRejected(NO_DISCOVERY);
-        flag("discovery-key", STRING, "", "Key of that certificate.").isRejected(NO_DISCOVERY);
-        flag("discovery-cacert", STRING, "", "CA to verify it with.").isRejected(NO_DISCOVERY);
-        flag("discovery-user", STRING, "", "User for it.").isRejected(NO_DISCOVERY);
-        flag("discovery-password", STRING, "", "Password for it.").isRejected(NO_DISCOVERY);
+                .hasNoEffect(NO_DISCOVERY);
+        flag("discovery-cert", STRING, "", "Client certificate for it.").hasNoEffect(NO_DISCOVERY);
+        flag("discovery-key", STRING, "", "Key of that certificate.").hasNoEffect(NO_DISCOVERY);
+        flag("discovery-cacert", STRING, "", "CA to verify it with.").hasNoEffect(NO_DISCOVERY);
+        flag("discovery-user", STRING, "", "User for it.").hasNoEffect(NO_DISCOVERY);
+        flag("discovery-password", STRING, "", "Password for it.").hasNoEffect(NO_DISCOVERY);
         flag("discovery-fallback", STRING, "exit", "What to do if discovery fails.")
-                .isRejected(NO_DISCOVERY);
+                .hasNoEffect(NO_DISCOVERY);
         flag("discovery-srv", STRING, "", "DNS domain whose SRV records name the members.")
                 .isRejected(NO_DISCOVERY);
         flag("discovery-srv-name", STRING, "", "Suffix of the SRV service name.")
-                .isRejected(NO_DISCOVERY);
+                .hasNoEffect(NO_DISCOVERY);
     }
 
     private void clientTls() {
@@ -382,6 +384,7 @@ public final class ServerFlags {
                 "",
                 "CA certificates that clients' must be signed by, PEM; re-read when it changes.");
         flag("client-crl-file", STRING, "", "List of revoked client certificates.");
+        flag("client-cert-allowed-cn", STRINGS, "", "Allowed common names (CN) of client certificates.");
         flag("client-cert-allowed-hostname", STRINGS, "", "Host names of which a client certificate must bear one.");
         flag("client-cert-file", STRING, "", "Certificate to call peers with.").hasNoEffect(NO_CLIENT);
         flag("client-key-file", STRING, "", "Key of that certificate.").hasNoEffect(NO_CLIENT);
@@ -450,10 +453,15 @@ public final class ServerFlags {
                 "",
                 "Where the console in the browser is, as in http://localhost:2378: what fills the store, who uses it, how"
                         + " the members are. Nowhere by default; https uses the clients' certificate.");
+        flag(
+                "console-token-file",
+                STRING,
+                "",
+                "File with a token that every console request must carry, as a password or bearer token.");
         flag("warning-apply-duration", DURATION, "100ms", "Log a warning when applying a request takes longer.");
         flag("warning-unary-request-duration", DURATION, "300ms", "Log a warning when a unary request takes longer.");
         flag("enable-pprof", BOOL, "false", "Serve Go's profiler.")
-                .isRejected("it profiles Go programs; use the JVM's: jcmd PID JFR.start");
+                .hasNoEffect("it profiles Go programs; use the JVM's: jcmd PID JFR.start");
     }
 
     private void logging() {
@@ -478,7 +486,7 @@ public final class ServerFlags {
     private void tracing() {
         section = Section.TRACING;
         flag("enable-distributed-tracing", BOOL, "false", "Send traces by OpenTelemetry.")
-                .isRejected(NO_TRACING);
+                .hasNoEffect(NO_TRACING);
         flag("distributed-tracing-address", STRING, "localhost:4317", "Collector.")
                 .hasNoEffect(NO_TRACING);
         flag("distributed-tracing-service-name", STRING, "etcd", "Service name.")

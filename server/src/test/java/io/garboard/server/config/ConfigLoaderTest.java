@@ -225,7 +225,6 @@ class ConfigLoaderTest {
                 "--enable-log-rotation|--log-outputs requires a single file path when --log-rotate-config-json is defined",
                 "--discovery-srv=example.com|--discovery-srv cannot be used: there is no discovery service;"
                         + " name the members with --initial-cluster",
-                "--enable-pprof|--enable-pprof cannot be used: it profiles Go programs; use the JVM's: jcmd PID JFR.start",
                 "--metrics=some|unknown --metrics \"some\" (expected: basic or extensive)",
                 "--backend-option=x|--backend-option \"x\" is not of the form key=value",
                 "--backend-batch-limit=-1|--backend-batch-limit must be from 0 to 2147483647 (set to -1)",
@@ -240,7 +239,6 @@ class ConfigLoaderTest {
                 "--peer-cert-file=a --peer-key-file=b --peer-client-cert-auth --listen-peer-urls=https://127.0.0.1:1"
                         + "|--peer-client-cert-auth needs --peer-trusted-ca-file: ",
                 "--auto-tls --self-signed-cert-validity=0|--self-signed-cert-validity must be from 1 to 1000 (set to 0)",
-                "--socket-reuse-port|--socket-reuse-port cannot be used: ",
                 "--name=a/b|--name \"a/b\" gives no usable default for --data-dir: set it",
             })
     void saysWhatIsWrong(String line, String message) {

@@ -169,7 +169,7 @@ class GoFlagParserTest {
     /** A flag of such a name needs a decision: what a running server was started with can be asked for by its clients. */
     @Test
     void flagsThatSoundSecretAreSecret() {
-        Set<String> harmless = Set.of("auth-token", "auth-token-ttl");
+        Set<String> harmless = Set.of("auth-token", "auth-token-ttl", "console-token-file");
         assertThat(ServerFlags.all())
                 .filteredOn(flag -> flag.effect() != Flag.Effect.REJECTED && !harmless.contains(flag.name()))
                 .filteredOn(flag -> flag.name().matches(".*(password|token|secret|pin|credential).*"))

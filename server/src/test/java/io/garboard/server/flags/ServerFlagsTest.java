@@ -127,6 +127,8 @@ class ServerFlagsTest {
             "encryption-config",
             "backup-config",
             "console-listen-url",
+            "console-token-file",
+            "client-cert-allowed-cn",
             "plugin-dir",
             "successor",
             "successor-cacert",

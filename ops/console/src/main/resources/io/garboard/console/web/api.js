@@ -1,5 +1,6 @@
 // Asks the member that served the page. The token is kept here and nowhere else, so a reload forgets it.
 const NOT_PERMITTED = /user name is empty|invalid auth token|permission denied/;
+const SIGN_IN = '/v3/auth/authenticate';
 
 let token = '';
 
@@ -8,9 +9,11 @@ export class Refused extends Error {}
 
 export async function ask(path, body = {}, timeoutMillis = 30_000) {
   const used = token;
-  const response = await fetch(path, {
+  // With the origin: fetch rejects a relative URL if the page was opened with credentials in its own.
+  const response = await fetch(location.origin + path, {
     method: 'POST',
-    headers: { 'Content-Type': 'application/json', ...(token && { Authorization: token }) },
+    // Authorization is the browser's, for the console token.
+    headers: { 'Content-Type': 'application/json', ...(token && { 'Grpc-Metadata-Token': token }) },
     body: JSON.stringify(body),
     signal: AbortSignal.timeout(timeoutMillis),
   }).catch(() => {
@@ -18,6 +21,8 @@ export async function ask(path, body = {}, timeoutMillis = 30_000) {
   });
   const text = await response.text();
   if (response.ok) {
+    const anonymous = !used && path !== SIGN_IN;
+    document.getElementById('unprotected').hidden = !(anonymous && response.headers.has('Garboard-Console-Open'));
     return JSON.parse(text);
   }
   const message = messageIn(text) || `This member answers with HTTP status ${response.status}.`;
@@ -33,7 +38,7 @@ export async function ask(path, body = {}, timeoutMillis = 30_000) {
 
 export async function signIn(name, password) {
   token = '';
-  token = (await ask('/v3/auth/authenticate', { name, password })).token;
+  token = (await ask(SIGN_IN, { name, password })).token;
 }
 
 function messageIn(text) {

@@ -15,10 +15,13 @@ import io.garboard.etcd.rpc.AuthRoleGrantPermissionRequest;
 import io.garboard.etcd.rpc.AuthUserAddRequest;
 import io.garboard.etcd.rpc.AuthUserGrantRoleRequest;
 import io.garboard.etcd.rpc.PutRequest;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** The console as people meet it: in a browser, by what they want to know. */
 @Tag("conformance")
@@ -65,6 +68,8 @@ final class ConsoleTest {
             fill(client);
             browser.open("cluster");
             assertThat(browser.await("#view", "leader")).contains("All is well", "--backup-config");
+
+            browser.await("#unprotected", "--console-token-file");
 
             browser.open("space");
             assertThat(browser.await("#view table", "pods")).containsSubsequence("pods", "leases", "secrets");
@@ -113,6 +118,30 @@ final class ConsoleTest {
             browser.signIn("root", "root");
             browser.open("space");
             browser.await("#view table", "pods");
+        }
+    }
+
+    @Test
+    void theTokenWorksTogetherWithAnEtcdUser(@TempDir Path directory) throws Exception {
+        String token = "0123456789abcdef";
+        Path file = Files.writeString(directory.resolve("token"), token);
+        try (ServerProcess server = ServerProcess.launch(
+                        ServerKind.GARBOARD_LMDB,
+                        "--console-listen-url=" + console,
+                        "--console-token-file=" + file,
+                        "--bcrypt-cost=4",
+                        "--log-level=debug");
+                EtcdClient client = server.connect();
+                Browser browser = new Browser(console.replace("//", "//any:" + token + "@"))) {
+            fill(client);
+            browser.open("cluster");
+            assertThat(browser.await("main", "leader")).doesNotContain("unprotected");
+            addUsers(client.auth());
+            browser.open("space");
+            browser.await("#sign-in", "Sign in");
+            browser.signIn("root", "root");
+            browser.await("#view table", "pods");
+            assertThat(server.log()).doesNotContain(token, "requires no token");
         }
     }
 
