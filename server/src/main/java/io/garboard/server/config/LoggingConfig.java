@@ -4,6 +4,9 @@ import io.garboard.server.flags.FlagValues;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.snakeyaml.engine.v2.api.Load;
+import org.snakeyaml.engine.v2.api.LoadSettings;
+import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 
 /**
  * Where log lines go and what they look like.
@@ -97,8 +100,7 @@ public record LoggingConfig(
             throw new ConfigException(
                     "--log-outputs requires a single file path when --log-rotate-config-json is defined");
         }
-        // JSON is a part of YAML.
-        Map<?, ?> json = ConfigFile.parseYaml(flags.string("log-rotation-config-json"), "log rotation config");
+        Map<?, ?> json = parseJson(flags.string("log-rotation-config-json"));
         int maxSizeMegabytes = number(json, "maxsize");
         return new Rotation(
                 maxSizeMegabytes == 0 ? 100 : maxSizeMegabytes,
@@ -106,6 +108,23 @@ public record LoggingConfig(
                 number(json, "maxbackups"),
                 Boolean.TRUE.equals(json.get("localtime")),
                 Boolean.TRUE.equals(json.get("compress")));
+    }
+
+    private static Map<?, ?> parseJson(String text) throws ConfigException {
+        Object document;
+        try {
+            // JSON is a part of YAML.
+            document = new Load(LoadSettings.builder().build()).loadFromString(text);
+        } catch (YamlEngineException e) {
+            throw new ConfigException("improperly formatted log rotation config: " + e.getMessage(), e);
+        }
+        if (document == null) {
+            return Map.of();
+        }
+        if (document instanceof Map<?, ?> map) {
+            return map;
+        }
+        throw new ConfigException("invalid log rotation config: expected a mapping of keys to values");
     }
 
     /** 0 if it is missing. */

@@ -91,6 +91,12 @@ public final class FlagValues {
             return this;
         }
 
+        /** Sets a list flag to items that may contain commas. */
+        public void setItems(Flag flag, List<String> items) {
+            values.put(flag.name(), List.copyOf(items));
+            explicit.add(flag.name());
+        }
+
         public boolean isExplicit(String name) {
             return explicit.contains(name);
         }

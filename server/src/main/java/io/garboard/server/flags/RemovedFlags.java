@@ -56,7 +56,7 @@ public final class RemovedFlags {
     }
 
     /** Why {@code name} is not a flag any more and what to use; empty if it never was one. */
-    static Optional<String> reason(String name) {
+    public static Optional<String> reason(String name) {
         if (REASONS.containsKey(name)) {
             return Optional.of(REASONS.get(name));
         }
@@ -86,7 +86,7 @@ public final class RemovedFlags {
      */
     public record Successor(String oldName, Flag flag, String before) {
 
-        boolean isBoolean() {
+        public boolean isBoolean() {
             return !before.isEmpty() || flag.isBoolean();
         }
 

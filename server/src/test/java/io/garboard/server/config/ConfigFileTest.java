@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.garboard.core.member.MemberConfig;
 import io.garboard.proxy.tls.TlsConfig;
+import io.garboard.server.flags.FlagValues;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -129,7 +130,7 @@ class ConfigFileTest {
         assertThatThrownBy(() -> load("election-timeout: soon\n"))
                 .hasMessageContaining("invalid value \"soon\" for election-timeout in ");
         assertThatThrownBy(() -> load("client-transport-security: 5\n"))
-                .hasMessage("invalid client-transport-security");
+                .hasMessageStartingWith("invalid client-transport-security");
         assertThatThrownBy(() -> load("a: [\n")).hasMessageContaining("improperly formatted configuration file");
         assertThatThrownBy(() -> load("- a\n")).hasMessageContaining("expected a mapping");
         assertThatThrownBy(() -> ConfigLoader.parse(List.of("--config-file=/nonexistent"), Map.of()))
@@ -140,5 +141,65 @@ class ConfigFileTest {
     void aRejectedSettingIsRejectedHereToo() {
         assertThatThrownBy(() -> load("discovery-config:\n  token: x\n"))
                 .hasMessageStartingWith("--discovery-token cannot be used");
+    }
+
+    private FlagValues values(String yaml) throws Exception {
+        Path file = Files.writeString(directory.resolve("values.yml"), yaml);
+        return ConfigLoader.parse(List.of("--config-file=" + file), Map.of()).values();
+    }
+
+    @Test
+    void noKeyThatRestrictsAccessIsIgnored() throws Exception {
+        FlagValues flags = values("""
+                ClientTLSInfo: {CRLFile: clients.crl}
+                PeerTLSInfo: {CRLFile: peers.crl, AllowedCN: peer}
+                peer-transport-security: &tls {Client-Cert-Auth: on, allowed-cn: []}
+                client-transport-security:
+                  <<: *tls
+                  allowed-cn: ["Example, Inc.", api]
+                  allowed-hostname: [a, b]
+                """);
+        assertThat(flags.bool("client-cert-auth")).isTrue();
+        assertThat(flags.string("client-crl-file")).isEqualTo("clients.crl");
+        assertThat(flags.string("peer-crl-file")).isEqualTo("peers.crl");
+        assertThat(flags.strings("peer-cert-allowed-cn")).containsExactly("peer");
+        assertThat(flags.strings("client-cert-allowed-cn")).containsExactly("Example, Inc.", "api");
+        assertThat(flags.strings("client-cert-allowed-hostname")).containsExactly("a", "b");
+        assertThatThrownBy(() -> load("HostWhitelist: {a: {}}")).hasMessageEndingWith("use host-whitelist");
+    }
+
+    @Test
+    void releasedSpellingsKeepTheirMeaning() throws Exception {
+        FlagValues flags =
+                values("{name: no, data-dir: 1_0, initial-cluster-token: 1.10, max-txn-ops: 010, pre-vote: F}");
+        assertThat(flags.string("name")).isEqualTo("no");
+        assertThat(flags.string("data-dir")).isEqualTo("1_0");
+        assertThat(flags.string("initial-cluster-token")).isEqualTo("1.1");
+        assertThat(flags.number("max-txn-ops")).isEqualTo(8);
+        assertThat(flags.bool("pre-vote")).isFalse();
+    }
+
+    @Test
+    void ignoredSettingsCauseWarnings() throws Exception {
+        ServerConfig config = load("name: a\nname: b\n<<: {name: c}\nenable-pprof: true\nproxy: off\n---\nname: d");
+        assertThat(config.core().name()).isEqualTo("b");
+        assertThat(String.join("\n", config.warnings()))
+                .contains("twice", "put << first", "pprof has no effect", "v2 API", "first YAML document");
+    }
+
+    @Test
+    void aBadConsoleTokenFailsStartupWithoutBeingShown() throws Exception {
+        Path token = directory.resolve("token");
+        String yaml = "console-token-file: " + token;
+        assertThatThrownBy(() -> load(yaml)).hasMessageContaining("no such file");
+        Files.writeString(token, "hunter2");
+        assertThatThrownBy(() -> load(yaml))
+                .hasMessageContaining("openssl rand")
+                .hasMessageNotContaining("hunter2");
+        Files.writeString(token, "\uFEFFhunter2-hunter2-hunter2\r\n");
+        assertThat(load(yaml).proxy().api().consoleToken())
+                .isNotNull()
+                .asString()
+                .doesNotContain("hunter2");
     }
 }

@@ -1,0 +1,93 @@
+package io.garboard.server.config;
+
+import io.garboard.encryption.config.Durations;
+import io.garboard.encryption.config.YamlDocument;
+import io.garboard.encryption.config.YamlScalars;
+import io.garboard.server.flags.Flag;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.snakeyaml.engine.v2.nodes.MappingNode;
+import org.snakeyaml.engine.v2.nodes.Node;
+import org.snakeyaml.engine.v2.nodes.ScalarNode;
+import org.snakeyaml.engine.v2.nodes.SequenceNode;
+import org.snakeyaml.engine.v2.nodes.Tag;
+
+/** Turns a YAML value into the text that its flag takes on the command line. */
+final class ConfigValues {
+
+    private static final Set<String> OTHER_NULLS = Set.of("~", "Null", "NULL");
+
+    private ConfigValues() {}
+
+    static boolean isNull(Node value) {
+        return value.getTag().equals(Tag.NULL)
+                || (value instanceof ScalarNode scalar && scalar.isPlain() && OTHER_NULLS.contains(scalar.getValue()));
+    }
+
+    /** Empty if the flag keeps its default. */
+    static String text(String flag, Flag.Type type, Node value) {
+        String text = text(value);
+        if (isNull(value) && !(OTHER_NULLS.contains(text) && identifiesData(flag, text))) {
+            return "";
+        }
+        if (flag.equals("self-signed-cert-validity") && text.equals("0")) {
+            return "";
+        }
+        return switch (type) {
+            case BOOL -> YamlScalars.bool(text);
+            case INT, UINT, UINT32 -> YamlScalars.integer(text);
+            case DURATION -> value instanceof ScalarNode scalar && scalar.isPlain() ? withUnit(text) : text;
+            case STRING, STRINGS, REPEATED, URLS -> text;
+        };
+    }
+
+    private static String text(Node value) {
+        if (value instanceof SequenceNode list) {
+            return String.join(",", items(list));
+        }
+        if (value instanceof MappingNode mapping) {
+            return mapping.getValue().stream()
+                    .map(field -> YamlDocument.key(field) + "=" + text(field.getValueNode()))
+                    .collect(Collectors.joining(","));
+        }
+        if (value.getTag().equals(Tag.NULL)) {
+            return "null";
+        }
+        String text = ((ScalarNode) value).getValue();
+        // A name or token of 1.10 is 1.1, and ids are computed from that.
+        return value.getTag().equals(Tag.FLOAT) && text.matches("-?\\d+(\\.\\d*)?([eE][-+]?\\d+)?")
+                ? Double.toString(Double.parseDouble(text))
+                : text;
+    }
+
+    static List<String> items(SequenceNode list) {
+        return list.getValue().stream().map(ConfigValues::text).toList();
+    }
+
+    /** Released versions take {@code ~} as text, and an upgraded member must still find its data. */
+    private static boolean identifiesData(String flag, String text) {
+        return switch (flag) {
+            case "name", "initial-cluster-token" -> true;
+            case "data-dir", "wal-dir" -> Files.isDirectory(Path.of(text));
+            default -> false;
+        };
+    }
+
+    private static String withUnit(String duration) {
+        String number = YamlScalars.integer(duration);
+        return number.matches("-?[\\d.]+") ? number + "ns" : duration;
+    }
+
+    /** What to append to a parse error. */
+    static String expected(Flag.Type type) {
+        return switch (type) {
+            case BOOL -> " (expected: true or false)";
+            case INT, UINT, UINT32 -> " (expected: an integer without a unit)";
+            case DURATION -> " (expected: nanoseconds, or " + Durations.EXPECTED + ")";
+            case STRING, STRINGS, REPEATED, URLS -> "";
+        };
+    }
+}
