@@ -104,7 +104,8 @@ public final class RecentChanges implements AutoCloseable {
     public ChangesResponse ask(ByteString prefix) throws IOException {
         sweep();
         if (prefixes.size() >= PREFIXES_MAX && !prefixes.containsKey(prefix)) {
-            throw new IOException("changes under " + PREFIXES_MAX + " prefixes are looked at already: try again later");
+            throw new IOException(
+                    "changes under " + PREFIXES_MAX + " prefixes are already being watched: try again later");
         }
         Watched watched = prefixes.computeIfAbsent(prefix, Watched::new);
         watched.askedMillis = clock.millis();

@@ -49,7 +49,7 @@ final class BackupWatch implements AutoCloseable {
         try {
             findings.look(current.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS), revision, figures);
         } catch (TimeoutException e) {
-            findings.backupsUnknown("it does not answer");
+            findings.backupsUnknown("it is unreachable");
         } catch (ExecutionException e) {
             Throwable reason = e.getCause();
             findings.backupsUnknown(String.valueOf(reason == null ? e : reason.getMessage()));

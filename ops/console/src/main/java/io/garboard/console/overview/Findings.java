@@ -66,11 +66,11 @@ final class Findings {
         if (member.getRole() == Role.UNREACHABLE) {
             find(
                     true,
-                    name + " does not answer",
-                    "See whether its process runs, and whether the other members reach it at "
+                    name + " is unreachable",
+                    "Check that it is running and that peers can connect to "
                             + String.join(", ", peerUrls)
-                            + ". One that is gone for good is removed, and another one added. While a cluster is"
-                            + " upgraded, members of the release before do not tell how they are.",
+                            + ". Replace it if it is permanently lost. During a rolling upgrade,"
+                            + " members on the previous release report no status.",
                     "");
             return;
         }
@@ -78,14 +78,14 @@ final class Findings {
             find(
                     false,
                     name + " lags: it has not applied " + member.getEntriesBehind() + " entries of the log",
-                    "Its disk or its line to the leader is too slow.",
+                    "Its disk or its connection to the leader is too slow.",
                     "");
         }
         if (quotaBytes > 0 && member.getDiskInUseBytes() > FULL * quotaBytes) {
             find(
                     true,
                     name + " uses " + 100 * member.getDiskInUseBytes() / quotaBytes + " % of its quota",
-                    "At the quota, writes are refused. See what fills the store; delete it, or raise"
+                    "At the quota, writes fail. Check storage usage and delete data, or raise"
                             + " --quota-backend-bytes.",
                     "garboard space");
         }
@@ -101,7 +101,7 @@ final class Findings {
                 .count();
         long needed = voters / 2 + 1;
         if (answering < voters) {
-            tell("majority", answering + " of " + voters + " voters answer, and writes need " + needed);
+            tell("majority", answering + " of " + voters + " voters are reachable; quorum is " + needed);
         }
     }
 
@@ -123,8 +123,8 @@ final class Findings {
             if (alarm.getAlarm() == AlarmType.NOSPACE) {
                 find(
                         true,
-                        "The store is full: writes are refused",
-                        "Delete what is not needed, compact, and then take the alarm back.",
+                        "NOSPACE alarm: the quota is exceeded and writes fail",
+                        "Delete what is not needed, compact, and then disarm the alarm.",
                         "etcdctl alarm disarm");
             } else {
                 find(
@@ -140,22 +140,22 @@ final class Findings {
     /** What this member measures. */
     void look(Figures figures) {
         if (figures.of("garboard_log_repaired") == 1 || figures.of("garboard_log_lacks_entries") == 1) {
-            find(false, "The disk has damaged this member's log", "The log is mended. Replace the disk.", "");
+            find(false, "Corruption detected in this member's WAL", "The WAL was repaired. Replace the disk.", "");
         }
         if (figures.of("garboard_engine_damaged_rows") > 0 || figures.of("garboard_engine_replaced") == 1) {
-            find(true, "The disk has damaged this member's storage engine", "Replace the disk.", "");
+            find(true, "Corruption detected in this member's backend", "Replace the disk.", "");
         }
         lookAtKeys(figures);
         double expires = figures.of("garboard_certificate_expiry_timestamp_seconds");
         if (expires > 0) {
             Duration left = Duration.between(now, Instant.ofEpochSecond((long) expires));
-            tell("certificates", "this member's is good for " + left.toDays() + " days");
+            tell("certificates", "this member's is valid for " + left.toDays() + " days");
             if (left.compareTo(CERTIFICATE_MIN) < 0) {
                 find(
                         true,
                         "This member's certificate "
                                 + (left.isNegative() ? "has expired" : "expires in " + left.toDays() + " days"),
-                        "Put a new one in its place: it is taken up within seconds, without a restart.",
+                        "Replace the file: it is reloaded within seconds, without a restart.",
                         "");
             }
         }
@@ -164,15 +164,15 @@ final class Findings {
     private void lookAtKeys(Figures figures) {
         double epochs = figures.of("garboard_encryption_epochs_in_use");
         if (!(figures.of("garboard_encryption_enabled") == 1)) {
-            tell("encryption", "off: values are stored in clear");
+            tell("encryption", "off: values are stored in plaintext");
             return;
         }
         tell("encryption", "on" + (epochs > 0 ? ", with " + (long) epochs + " data keys in use" : ""));
         if (figures.of("garboard_encryption_key_service_up") == 0) {
             find(
                     true,
-                    "The key service does not answer",
-                    "Keys in memory go on to be used. After a restart this member could not read encrypted values.",
+                    "The key service is unreachable",
+                    "Cached keys remain in use. After a restart this member could not read encrypted values.",
                     "garboard keyring status");
         }
         if (figures.of("garboard_encryption_unreadable_rows") > 0) {
@@ -182,7 +182,7 @@ final class Findings {
             find(
                     false,
                     "Many data keys are in use",
-                    "The re-encryption after a rotation does not come to an end.",
+                    "Re-encryption after a key rotation has not finished.",
                     "garboard keyring status");
         }
     }
@@ -203,10 +203,10 @@ final class Findings {
         tell(
                 "backup",
                 savedAt == null
-                        ? "nothing is saved yet"
+                        ? "no backup yet"
                         : "up to revision " + backup.savedRevision() + ", saved on " + seconds(savedAt)
                                 + (provenAt == null
-                                        ? ", never restored as a test"
+                                        ? ", no restore test yet"
                                         : "; the last test restored revision " + backup.provenRevision() + " on "
                                                 + seconds(provenAt)));
         if (backup.savedRevision() < revision && isOlder(savedAt, UNSAVED_MAX)) {
@@ -214,20 +214,20 @@ final class Findings {
                     true,
                     savedAt == null
                             ? "There is no backup"
-                            : "What was written after " + seconds(savedAt) + " is in no backup",
-                    "See the log of the leader for why the store takes nothing.",
+                            : "Data written after " + seconds(savedAt) + " is not backed up",
+                    "Check the leader's log for backup errors.",
                     "garboard backup now");
         }
         // There is no such figure where nothing is tested.
         boolean isTested = !Double.isNaN(figures.of("garboard_backup_proven_timestamp_seconds"));
         if (savedAt != null && isTested && isOlder(provenAt, UNPROVEN_MAX)) {
-            find(false, "No backup was restored as a test lately", "See the log of the leader for why.", "");
+            find(false, "No recent restore test", "Check the leader's log.", "");
         }
     }
 
     void backupsUnknown(String reason) {
         tell("backup", "the store cannot be read: " + reason);
-        find(true, "The store of the backups cannot be read", "See whether it is there, and lets this member in.", "");
+        find(true, "The backup store cannot be read", "Check its address and this member's credentials.", "");
     }
 
     private boolean isOlder(@Nullable Instant time, Duration max) {

@@ -138,7 +138,7 @@ public final class SpaceMonitor {
         try {
             latest = count(true);
         } catch (IOException e) {
-            LOG.warn("what fills the store could not be counted: {}", e.getMessage());
+            LOG.warn("storage usage scan failed: {}", e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {

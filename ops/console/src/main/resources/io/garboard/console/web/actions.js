@@ -77,7 +77,7 @@ function card(action, confirm, refresh) {
       return;
     }
     underWay = true;
-    outcome.textContent = 'Under way…';
+    outcome.textContent = 'Running…';
     try {
       const answer = await ask(action.path, action.body?.(value), PATIENCE_MILLIS);
       const told = typeof answer === 'string' ? answer : answer.value;

@@ -27,14 +27,14 @@ export function activity(page) {
       { name: 'Took', of: (request) => Number(request.took_millis ?? 0), as: duration },
       { name: 'Time', of: (request) => Number(request.time_millis), as: moment },
     ],
-    'None of late.',
+    'None recently.',
   );
   let flows = [];
   let seconds = 0;
   let requests;
 
   page.append(
-    html('h1', { tabindex: -1 }, 'Who reads and writes'),
+    html('h1', { tabindex: -1 }, 'Requests by client'),
     summary,
     html(
       'div',
@@ -43,7 +43,7 @@ export function activity(page) {
       html(
         'fieldset',
         {},
-        html('legend', {}, 'Tell apart by'),
+        html('legend', {}, 'Group by'),
         ...boxes.map((box) => html('label', {}, box, ` ${box.value}`)),
       ),
     ),
@@ -60,7 +60,7 @@ export function activity(page) {
         { name: 'Requests/s', of: (flow) => flow.requests / seconds, as: rate, bar: true },
         { name: 'Mean time', of: (flow) => flow.micros / flow.requests / 1000, as: duration },
       ],
-      'None in the last moments.',
+      'No recent requests.',
     );
     place.replaceChildren(requests.node);
     draw();
@@ -92,7 +92,7 @@ export function activity(page) {
       summary,
       seconds
         ? `${perSecond(true)} writes and ${perSecond(false)} reads a second, over the last ${duration(seconds * 1000)}.`
-        : 'Counting has just begun. Figures follow in a moment.',
+        : 'Collecting data…',
     );
     draw();
     slow.show(answer.slow ?? []);

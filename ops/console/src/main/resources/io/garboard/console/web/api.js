@@ -17,7 +17,7 @@ export async function ask(path, body = {}, timeoutMillis = 30_000) {
     body: JSON.stringify(body),
     signal: AbortSignal.timeout(timeoutMillis),
   }).catch(() => {
-    throw new Error('This member does not answer.');
+    throw new Error('This member is unreachable.');
   });
   const text = await response.text();
   if (response.ok) {
@@ -25,7 +25,7 @@ export async function ask(path, body = {}, timeoutMillis = 30_000) {
     document.getElementById('unprotected').hidden = !(anonymous && response.headers.has('Garboard-Console-Open'));
     return JSON.parse(text);
   }
-  const message = messageIn(text) || `This member answers with HTTP status ${response.status}.`;
+  const message = messageIn(text) || `This member returned HTTP status ${response.status}.`;
   if (response.status === 401 || NOT_PERMITTED.test(message)) {
     // Somebody who has signed in meanwhile need not do so again.
     if (used === token) {

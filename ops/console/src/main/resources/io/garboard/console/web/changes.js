@@ -39,7 +39,7 @@ export function changes(page, prefix) {
 
   return async () => {
     const answer = await ask('/v3/console/changes', { prefix: keyOfText(prefix) });
-    renew(summary, `${plural(Number(answer.count ?? 0), 'change', 'changes')} since somebody began to look.`);
+    renew(summary, `${plural(Number(answer.count ?? 0), 'change', 'changes')} since the watch started.`);
     latest.show(answer.changes ?? []);
     return 2_000;
   };

@@ -16,7 +16,7 @@ export function cluster(page) {
       as: (entries) => (entries < 0 ? 'unknown' : entries ? plural(entries, 'entry', 'entries') : 'up to date'),
     },
     { name: 'Disk in use', of: (member) => Number(member.disk_in_use_bytes ?? 0), as: disk },
-    { name: 'Version', of: (member) => member.version ?? 'does not answer' },
+    { name: 'Version', of: (member) => member.version ?? 'unreachable' },
   ]);
   const facts = html('dl');
   const identity = html('p', { class: 'aside' });
@@ -25,7 +25,7 @@ export function cluster(page) {
   return async () => {
     const overview = await ask('/v3/console/overview');
     const wrong = overview.findings ?? [];
-    renew(title, wrong.length ? `${plural(wrong.length, 'thing is', 'things are')} not well` : 'All is well');
+    renew(title, wrong.length ? plural(wrong.length, 'problem', 'problems') : 'Healthy');
     renew(findings, ...wrong.map(finding));
     members.show(overview.members ?? []);
     renew(
@@ -34,7 +34,7 @@ export function cluster(page) {
     );
     renew(
       identity,
-      `Cluster ${overview.cluster_id}. Its members have agreed on version ${overview.cluster_version} of etcd's API.`,
+      `Cluster ${overview.cluster_id}. Cluster version ${overview.cluster_version}.`,
     );
     return 5_000;
   };

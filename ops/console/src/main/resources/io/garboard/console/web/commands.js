@@ -13,7 +13,7 @@ export const COMMANDS = [
   {
     title: 'Back up now',
     command: () => 'garboard backup now',
-    effect: () => 'Everything up to now is saved to the backup store. This ends when the store has it all.',
+    effect: () => 'Backs up to the current revision and waits for the upload.',
     path: '/v3/console/backup',
   },
   {
@@ -21,8 +21,8 @@ export const COMMANDS = [
     revision: true,
     command: (revision) => `etcdctl compact ${revision}`,
     effect: (revision) =>
-      `All members forget the history before revision ${revision}, for good. Objects as they are now stay. ` +
-      'Watchers that have not come so far must begin anew.',
+      `Permanently deletes history before revision ${revision} on all members. Current values stay. ` +
+      'Watches behind that revision are canceled.',
     path: '/v3/kv/compaction',
     body: (revision) => ({ revision, physical: true }),
   },
@@ -30,7 +30,7 @@ export const COMMANDS = [
     title: 'Defragment',
     command: () => 'etcdctl defrag',
     effect: (_, members) =>
-      `This member, ${nameOf(members.find((member) => member.here) ?? {})}, gives free space back to its disk. ` +
+      `This member, ${nameOf(members.find((member) => member.here) ?? {})}, returns free space to the file system. ` +
       'It serves clients meanwhile. Compact first: that is what frees space.',
     path: '/v3/maintenance/defragment',
   },
@@ -44,7 +44,7 @@ export const COMMANDS = [
         : `Only the leader can do this: ${nameOf(leader)} at ${leader.client_url}.`;
     },
     command: (id) => `etcdctl move-leader ${id}`,
-    effect: (id, members) => `${named(id, members)} leads from now on. Writes wait for a moment.`,
+    effect: (id, members) => `${named(id, members)} becomes the leader. Writes pause briefly.`,
     path: '/v3/maintenance/transfer-leadership',
     body: (id) => ({ targetID: decimal(id) }),
   },
@@ -54,7 +54,7 @@ export const COMMANDS = [
     none: () => 'There is no learner.',
     command: (id) => `etcdctl member promote ${id}`,
     effect: (id, members) =>
-      `${named(id, members)} gets a vote, and counts for the majority. This is refused until it has caught up.`,
+      `${named(id, members)} becomes a voting member and counts toward quorum. This fails until it has caught up.`,
     path: '/v3/cluster/member/promote',
     body: (id) => ({ ID: decimal(id) }),
   },
@@ -64,7 +64,7 @@ export const COMMANDS = [
     none: () => 'There is no member.',
     command: (id) => `etcdctl member remove ${id}`,
     effect: (id, members) =>
-      `${named(id, members)} leaves the cluster for good. To come back it has to be added as a new member, ` +
+      `${named(id, members)} is removed permanently. To rejoin, it has to be added as a new member, ` +
       `without its data. ${majority(id, members)}`,
     path: '/v3/cluster/member/remove',
     body: (id) => ({ ID: decimal(id) }),
@@ -77,7 +77,7 @@ export const COMMANDS = [
     path: '/v3/console/rotate-dek',
   },
   {
-    title: 'Rotate the key that wraps it',
+    title: 'Rotate the key encryption key',
     command: () => 'garboard keyring rotate-kek',
     effect: () => 'The keyring is wrapped with the newest key of the key service. No value is rewritten.',
     path: '/v3/console/rotate-kek',

@@ -69,7 +69,7 @@ async function update(view, before) {
   }
   place.setAttribute('aria-busy', message !== '');
   if (message) {
-    renew(trouble, message + (answered ? ` Below is how it was at ${time(answered)}.` : ''));
+    renew(trouble, message + (answered ? ` Showing data from ${time(answered)}.` : ''));
   } else {
     answered = Date.now();
     renew(trouble);
@@ -99,7 +99,7 @@ addEventListener('refused', ({ detail }) => {
   place.hidden = clock.hidden = true;
   trouble.textContent = '';
   refusal.textContent = /permission denied/.test(detail)
-    ? 'This user lacks the right: the console is for users with the role root.'
+    ? 'Permission denied: the console requires the root role.'
     : '';
   form.hidden = false;
   form.elements.name.focus();

@@ -19,7 +19,7 @@ export function object(page, key) {
   });
   const found = html('div');
   page.append(
-    html('h1', { tabindex: -1 }, 'An object and its history'),
+    html('h1', { tabindex: -1 }, 'Object history'),
     html('form', { class: 'controls', submit: look }, html('label', {}, 'Key ', field), html('button', {}, 'Show')),
     found,
   );
@@ -50,7 +50,7 @@ export function object(page, key) {
 
 function shown({ resource, namespace, name, secret, versions = [] }) {
   if (!versions.length) {
-    return [html('p', {}, 'There is no such object now. Give its whole key, as in /registry/pods/default/web-0.')];
+    return [html('p', {}, 'Object not found. Enter its full key, as in /registry/pods/default/web-0.')];
   }
   return [
     html('h2', {}, [resource, namespace, name].filter(Boolean).join(' / ')),
@@ -58,10 +58,10 @@ function shown({ resource, namespace, name, secret, versions = [] }) {
       'p',
       {},
       versions.length < VERSIONS_MAX
-        ? `${plural(versions.length, 'version is', 'versions are')} known, newest first. Compaction forgets older ones.`
+        ? `${plural(versions.length, 'version is', 'versions are')} known, newest first. Compaction removes older ones.`
         : `The newest ${VERSIONS_MAX} versions, newest first.`,
     ),
-    ...(secret ? [html('p', {}, html('strong', {}, 'This is a secret: its values are shown to nobody.'))] : []),
+    ...(secret ? [html('p', {}, html('strong', {}, 'This is a secret: its values are never shown.'))] : []),
     ...versions.map((version, i) =>
       secret || !version.yaml
         ? html('p', { class: 'version' }, heading(version))

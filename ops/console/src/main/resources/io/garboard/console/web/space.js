@@ -48,7 +48,7 @@ export function space(page, resource) {
   let usage = [];
 
   page.append(
-    html('h1', { tabindex: -1 }, resource ? `Space taken by ${resource}` : 'What fills the store'),
+    html('h1', { tabindex: -1 }, resource ? `Space taken by ${resource}` : 'Storage usage'),
     html('div', { class: 'aside' }, counted, progress),
     ...(resource ? [] : [totals]),
     html(
@@ -135,9 +135,9 @@ function facts(answer, resources) {
       bytes(inUse),
       quota > 0 ? `${percent(inUse / quota)} of the quota of ${bytes(quota)}` : 'there is no quota',
     ],
-    ['Objects as they are now', bytes(objects), 'shown below'],
+    ['Current objects', bytes(objects), 'shown below'],
     ['History and indexes', bytes(Math.max(0, inUse - objects)), 'compaction frees history'],
-    ['Free, yet on disk', bytes(Math.max(0, onDisk - inUse)), 'written again, or given back by defragment'],
+    ['Free space in the file', bytes(Math.max(0, onDisk - inUse)), 'reused, or released by defragmentation'],
   ].map(([name, value, remark]) =>
     html('div', {}, html('dt', {}, name), html('dd', {}, html('strong', {}, value), ` ${remark}`)),
   );

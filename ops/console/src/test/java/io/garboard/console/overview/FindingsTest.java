@@ -63,7 +63,7 @@ class FindingsTest {
                 .containsExactly(
                         "none",
                         "on, with 2 data keys in use",
-                        "this member's is good for 90 days",
+                        "this member's is valid for 90 days",
                         "up to revision 70, saved on 2026-12-24T09:00:00Z; the last test restored revision 60 on 2026-12-23T16:00:00Z");
     }
 
@@ -79,8 +79,8 @@ class FindingsTest {
         assertThat(texts())
                 .containsExactly(
                         "m1 uses 81 % of its quota",
-                        "b2 does not answer",
-                        "The store is full: writes are refused",
+                        "b2 is unreachable",
+                        "NOSPACE alarm: the quota is exceeded and writes fail",
                         "m1 lags: it has not applied 20000 entries of the log");
     }
 
@@ -101,10 +101,10 @@ class FindingsTest {
                 inDays(3)));
         assertThat(texts())
                 .containsExactlyInAnyOrder(
-                        "The key service does not answer",
+                        "The key service is unreachable",
                         "Some encrypted values cannot be decrypted",
-                        "The disk has damaged this member's storage engine",
-                        "The disk has damaged this member's log",
+                        "Corruption detected in this member's backend",
+                        "Corruption detected in this member's WAL",
                         "This member's certificate expires in 3 days");
     }
 
@@ -117,8 +117,8 @@ class FindingsTest {
         assertThat(texts())
                 .containsExactly(
                         "There is no backup",
-                        "What was written after 2026-12-24T11:00:00Z is in no backup",
-                        "No backup was restored as a test lately");
+                        "Data written after 2026-12-24T11:00:00Z is not backed up",
+                        "No recent restore test");
     }
 
     @Test
@@ -128,7 +128,7 @@ class FindingsTest {
         MemberOverview learner = WELL.toBuilder().setRole(Role.LEARNER).build();
         findings.lookAtMajority(List.of(WELL, leader, gone, learner));
         assertThat(findings.facts().stream().map(Fact::getText))
-                .containsExactly("2 of 3 voters answer, and writes need 2");
+                .containsExactly("2 of 3 voters are reachable; quorum is 2");
     }
 
     @Test

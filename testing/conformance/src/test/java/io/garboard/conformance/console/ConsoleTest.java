@@ -67,7 +67,7 @@ final class ConsoleTest {
                 Browser browser = new Browser(console)) {
             fill(client);
             browser.open("cluster");
-            assertThat(browser.await("#view", "leader")).contains("All is well", "--backup-config");
+            assertThat(browser.await("#view", "leader")).contains("Healthy", "--backup-config");
 
             browser.await("#unprotected", "--console-token-file");
 
@@ -108,7 +108,7 @@ final class ConsoleTest {
                 browser.open(view);
                 browser.await("#sign-in", "Sign in");
                 browser.signIn("ann", "ann");
-                browser.await("#refusal", "lacks the right");
+                browser.await("#refusal", "Permission denied");
                 assertThat(browser.source())
                         .as(view)
                         .doesNotContain("busy/", "quiet", "leases", "kube-system", "not-for-your-eyes");
