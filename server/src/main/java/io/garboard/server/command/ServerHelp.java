@@ -59,7 +59,7 @@ public final class ServerHelp {
                 .sortOptions(false)
                 .description(
                         isProxy(program)
-                                ? "Serve an etcd that is there already, with TLS, limits, metrics and encrypted Secrets."
+                                ? "Proxy an existing etcd cluster, adding TLS, limits, metrics and encrypted Secrets."
                                 : "Serve etcd's API.")
                 .synopsisHeading("")
                 .customSynopsis(usage(program).split("\n"))

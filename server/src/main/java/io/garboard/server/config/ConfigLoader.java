@@ -94,7 +94,7 @@ public final class ConfigLoader {
         checkEffects(flags, warnings);
         checkAdvertisedClientUrls(flags, parsed.fromFile());
         if (flags.string("name").equals("default") && flags.isExplicit("initial-cluster")) {
-            warnings.add("the member's name is 'default': give every member a --name of its own");
+            warnings.add("the member's name is 'default': give every member a unique --name");
         }
         FeatureGates gates = FeatureGates.parse(String.join(",", flags.strings("feature-gates")));
         Path dataDir = dataDir(flags);
@@ -125,7 +125,7 @@ public final class ConfigLoader {
         for (Flag flag : ServerFlags.all()) {
             if (flags.isExplicit(flag.name()) && !flags.isDefault(flag.name()) && !ServerFlags.isForProxy(flag)) {
                 throw new ConfigException("--" + flag.name()
-                        + " cannot be used with garboard proxy, which keeps nothing itself: see garboard proxy --help");
+                        + " cannot be used with garboard proxy, which stores no data: see garboard proxy --help");
             }
         }
         try {
@@ -142,7 +142,7 @@ public final class ConfigLoader {
             }
             if (flag.section() == Section.UPSTREAM) {
                 throw new ConfigException(
-                        "--" + flag.name() + " is for garboard proxy, which serves an etcd: garboard server is one");
+                        "--" + flag.name() + " is for garboard proxy: remove it, or run that command");
             }
             switch (flag.effect()) {
                 case SUPPORTED -> {}

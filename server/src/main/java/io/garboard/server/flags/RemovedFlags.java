@@ -93,7 +93,7 @@ public final class RemovedFlags {
         /** Sets the successor to what was meant for the old flag; returns a warning that says so. */
         public String set(FlagValues.Builder values, String text) throws FlagException {
             values.set(flag, before + text);
-            return "--" + oldName + " is gone from etcd 3.7 and taken as --" + flag.name() + "=" + before + text;
+            return "--" + oldName + " was removed in etcd 3.7 and is treated as --" + flag.name() + "=" + before + text;
         }
     }
 }

@@ -152,57 +152,37 @@ public final class ServerFlags {
 
     private void garboard() {
         section = Section.GARBOARD;
-        flag(
-                "backend",
-                STRING,
-                "lmdb",
-                "Storage engine that keeps the state: the name of an embedded one or of a plug-in.");
+        flag("backend", STRING, "lmdb", "Storage backend: a built-in one or a plug-in.");
         flag(
                 "backend-option",
                 REPEATED,
                 "",
-                "An option of the engine as key=value; may be given several times. An unknown key is an error"
-                        + " that lists the known ones.");
+                "Backend option as key=value; repeatable. An unknown key is an error that lists the known ones.");
         flag(
                 "encryption-config",
                 STRING,
                 "",
-                "YAML file that says which values are encrypted, and which key service keeps their keys. Without"
-                        + " it, nothing is encrypted.");
-        flag(
-                "backup-config",
-                STRING,
-                "",
-                "YAML file that says where backups are kept, and how often they are made. Without it, none are.");
-        flag(
-                "max-connections",
-                UINT,
-                "0",
-                "Most connections of clients at a time; 0 means what the limit on open files leaves after the"
-                        + " server's own.");
-        flag(
-                "connection-timeout",
-                DURATION,
-                "20s",
-                "Time for a new connection until its handshakes are done and it has asked for something.");
+                "YAML file that enables encryption at rest: key prefixes and key service (KMS).");
+        flag("backup-config", STRING, "", "YAML file that enables automatic backups: store, schedule and retention.");
+        flag("max-connections", UINT, "0", "Maximum client connections; 0 derives it from the open file limit.");
+        flag("connection-timeout", DURATION, "20s", "Timeout for a new connection's handshakes and first request.");
         flag(
                 "max-connection-buffer-bytes",
                 INT,
                 "0",
-                "Most that is kept for one connection of requests that are not all here, and as much again of answers"
-                        + " that it has not taken; 0 means 64 MiB, or a quarter of the next.");
+                "Per-connection buffer limit for partial requests, and separately for unsent responses; 0"
+                        + " means 64 MiB, at most a quarter of --max-buffer-bytes.");
         flag(
                 "max-buffer-bytes",
                 INT,
                 "0",
-                "The same for all connections together; 0 means a sixth of the JVM's direct memory"
+                "Buffer limit for all connections together; 0 means a sixth of the JVM's direct memory"
                         + " (-XX:MaxDirectMemorySize).");
         flag(
                 "plugin-dir",
                 STRING,
                 "",
-                "Folder of plug-ins by third parties, each a jar or a sub-folder of jars: storage engines, key services,"
-                        + " stores of backups.");
+                "Directory of plug-ins, each a jar or a subdirectory of jars: backends, key services, backup stores.");
     }
 
     private void upstream() {
@@ -211,34 +191,30 @@ public final class ServerFlags {
                 "upstream",
                 URLS,
                 "",
-                "Client URLs of the etcd cluster to serve, as in https://10.0.0.1:2379,https://10.0.0.2:2379. The first"
-                        + " that works is asked: name the nearest first.");
-        flag("upstream-cacert", STRING, "", "CA certificates that its members' must be signed by, PEM.");
-        flag("upstream-cert", STRING, "", "Certificate to show to it, PEM; re-read when it changes.");
-        flag("upstream-key", STRING, "", "Its private key, PEM.");
+                "Client URLs of the upstream etcd cluster, as in"
+                        + " https://10.0.0.1:2379,https://10.0.0.2:2379. The first available one is used: list the"
+                        + " nearest first.");
+        flag("upstream-cacert", STRING, "", "CA bundle to verify the upstream, PEM.");
+        flag("upstream-cert", STRING, "", "Client certificate for the upstream, PEM; reloaded on change.");
+        flag("upstream-key", STRING, "", "Private key of --upstream-cert, PEM.");
         flag(
                 "upstream-user-file",
                 STRING,
                 "",
-                "File with NAME:PASSWORD of a user with the role root. Where authentication is on, the proxy needs one of"
-                        + " its own to encrypt, and for --successor.");
+                "File with NAME:PASSWORD of a user with the root role. With authentication enabled,"
+                        + " encryption and --successor require it.");
         flag(
                 "successor",
                 URLS,
                 "",
-                "Client URLs of the cluster that is to take the upstream's place. It is used from the moment on that"
-                        + " 'garboard migrate --switch' has had it do so.");
-        flag(
-                "successor-cacert",
-                STRING,
-                "",
-                "CA certificates that its members' must be signed by, PEM. The upstream's if not given.");
+                "Client URLs of the migration target, which replaces the upstream after 'garboard migrate --switch'.");
+        flag("successor-cacert", STRING, "", "CA bundle to verify the successor, PEM. Defaults to the upstream's.");
         flag(
                 "successor-cert",
                 STRING,
                 "",
-                "Certificate to show to it, PEM; re-read when it changes. The upstream's if not given.");
-        flag("successor-key", STRING, "", "Its private key, PEM. The upstream's if not given.");
+                "Client certificate for the successor, PEM; reloaded on change. Defaults to the upstream's.");
+        flag("successor-key", STRING, "", "Private key of --successor-cert, PEM. Defaults to the upstream's.");
     }
 
     private void general() {
@@ -249,21 +225,17 @@ public final class ServerFlags {
                 "",
                 "YAML file with the whole configuration; every other flag and variable is then ignored.");
         flag("version", BOOL, "false", "Print the version and exit.");
-        flag("name", STRING, "default", "Name of this member, for people.");
+        flag("name", STRING, "default", "Member name.");
         flag("data-dir", STRING, "", "Data directory; empty means NAME.garboard in the working directory.");
-        flag("wal-dir", STRING, "", "Directory for the write-ahead log alone, for instance on a faster disk.");
-        flag("listen-peer-urls", URLS, "http://localhost:2380", "Addresses to listen on for other members.");
+        flag("wal-dir", STRING, "", "Separate WAL directory, for instance on a faster disk.");
+        flag("listen-peer-urls", URLS, "http://localhost:2380", "URLs to listen on for peers.");
         flag(
                 "listen-client-urls",
                 URLS,
                 "http://localhost:2379",
-                "Addresses to listen on for clients: gRPC, and HTTP unless --listen-client-http-urls is given."
-                        + " unix://PATH and unixs://PATH are socket files.");
-        flag(
-                "listen-client-http-urls",
-                URLS,
-                "",
-                "Addresses for clients' plain HTTP requests; takes HTTP away from --listen-client-urls.");
+                "URLs to listen on for clients: gRPC, and HTTP unless --listen-client-http-urls is set."
+                        + " unix://PATH and unixs://PATH are Unix sockets.");
+        flag("listen-client-http-urls", URLS, "", "URLs for HTTP clients; --listen-client-urls then serves only gRPC.");
     }
 
     private void raft() {
@@ -274,15 +246,14 @@ public final class ServerFlags {
                 BOOL,
                 "true",
                 "Shorten the wait for the first election after a start, if --pre-vote is on.");
-        flag("snapshot-count", UINT, "10000", "Applied entries after which the log may be cut.");
+        flag("snapshot-count", UINT, "10000", "Applied entries between Raft log compactions.");
         flag("snapshot-catchup-entries", UINT, "5000", "Entries kept in the log for slow followers.");
         flag("max-snapshots", UINT, "5", "Snapshot files to keep (deprecated in etcd).")
                 .hasNoEffect("there are no snapshot files: the storage engine holds the state");
-        flag("max-wals", UINT, "5", "Write-ahead log files to keep.")
-                .hasNoEffect("log segments are removed as soon as they are not needed any more");
-        flag("raft-read-timeout", DURATION, "5s", "A connection between members that is silent for so long is dead.");
-        flag("raft-write-timeout", DURATION, "5s", "Write timeout of each connection between members.")
-                .hasNoEffect("a member that takes nothing in is silent too: see --raft-read-timeout");
+        flag("max-wals", UINT, "5", "WAL files to keep.").hasNoEffect("WAL segments are removed automatically");
+        flag("raft-read-timeout", DURATION, "5s", "Read timeout of peer connections.");
+        flag("raft-write-timeout", DURATION, "5s", "Write timeout of peer connections.")
+                .hasNoEffect("--raft-read-timeout also detects a stalled peer");
     }
 
     private void storage() {
@@ -290,81 +261,81 @@ public final class ServerFlags {
                 "quota-backend-bytes",
                 INT,
                 "0",
-                "Size of the storage at which writes stop and an alarm is raised; 0 means 2 GiB, negative none.");
-        flag("backend-bbolt-freelist-type", STRING, "map", "Kind of bbolt's free list.")
+                "Backend size that raises the NOSPACE alarm and stops writes; 0 means 2 GiB, negative no quota.");
+        flag("backend-bbolt-freelist-type", STRING, "map", "bbolt freelist type.")
                 .hasNoEffect("there is no bbolt here; see --backend");
-        flag("backend-batch-interval", DURATION, "0s", "Longest wait before a storage commit; 0 means 100ms.");
-        flag("backend-batch-limit", INT, "0", "Most operations in one storage commit; 0 means 10000.");
-        flag("max-txn-ops", UINT, "128", "Most operations in a transaction.");
-        flag("max-request-bytes", UINT, "1572864", "Largest request a client may send.");
+        flag("backend-batch-interval", DURATION, "0s", "Maximum delay of a backend commit; 0 means 100ms.");
+        flag("backend-batch-limit", INT, "0", "Maximum operations per backend commit; 0 means 10000.");
+        flag("max-txn-ops", UINT, "128", "Maximum operations per transaction.");
+        flag("max-request-bytes", UINT, "1572864", "Maximum request size.");
         flag("memory-mlock", BOOL, "false", "Lock all memory pages.")
                 .hasNoEffect("a JVM cannot lock its pages; keep the process from swapping instead (MemorySwapMax=0 in"
                         + " systemd)");
     }
 
     private void connections() {
-        flag("max-concurrent-streams", UINT32, "10000", "Most streams a client may have open on a connection.");
-        flag("grpc-keepalive-min-time", DURATION, "5s", "Shortest interval at which a client may ping.");
-        flag("grpc-keepalive-interval", DURATION, "2h", "Interval of pings to a silent client; 0 for none.");
-        flag("grpc-keepalive-timeout", DURATION, "20s", "Wait for the answer to such a ping; 0 for no end.");
-        flag("socket-reuse-port", BOOL, "false", "Set SO_REUSEPORT on listeners.");
-        flag("socket-reuse-address", BOOL, "false", "Set SO_REUSEADDR on listeners.");
-        flag("enable-grpc-gateway", BOOL, "true", "Serve the API in JSON, too, under /v3/.");
+        flag("max-concurrent-streams", UINT32, "10000", "Maximum open streams per client connection.");
+        flag("grpc-keepalive-min-time", DURATION, "5s", "Minimum interval between a client's keepalive pings.");
+        flag(
+                "grpc-keepalive-interval",
+                DURATION,
+                "2h",
+                "Interval of keepalive pings to an idle client; 0 disables them.");
+        flag("grpc-keepalive-timeout", DURATION, "20s", "Timeout of a keepalive ping; 0 for none.");
+        flag("socket-reuse-port", BOOL, "false", "Set SO_REUSEPORT on client and peer listeners.");
+        flag("socket-reuse-address", BOOL, "false", "Set SO_REUSEADDR on listeners; it is always set.");
+        flag("enable-grpc-gateway", BOOL, "true", "Serve the JSON gateway under /v3/.");
     }
 
     private void clustering() {
         section = Section.CLUSTERING;
-        flag(
-                "initial-advertise-peer-urls",
-                URLS,
-                "http://localhost:2380",
-                "This member's addresses as the other members reach them.");
+        flag("initial-advertise-peer-urls", URLS, "http://localhost:2380", "URLs at which peers reach this member.");
         flag(
                 "initial-cluster",
                 STRING,
                 "default=http://localhost:2380",
-                "Members to start with as NAME=URL,…; by default this one alone. Not looked at when the data"
-                        + " directory holds a member already.");
+                "Members at bootstrap as NAME=URL,…; by default only this one. Ignored once the data"
+                        + " directory is initialized.");
         flag(
                 "initial-cluster-state",
                 STRING,
                 "new",
-                "new, or existing to join; not looked at when the data directory holds a member already.");
-        flag("initial-cluster-token", STRING, "etcd-cluster", "Makes the cluster's id differ from others'.");
-        flag("advertise-client-urls", URLS, "http://localhost:2379", "This member's addresses as clients reach them.");
-        flag("strict-reconfig-check", BOOL, "true", "Refuse membership changes that would lose the quorum.");
-        flag("pre-vote", BOOL, "true", "Ask for votes before raising the term.");
-        flag("max-learners", INT, "1", "Most learners at a time.");
+                "new, or existing to join a cluster. Ignored once the data directory is initialized.");
+        flag("initial-cluster-token", STRING, "etcd-cluster", "Bootstrap token that makes the cluster ID unique.");
+        flag("advertise-client-urls", URLS, "http://localhost:2379", "URLs at which clients reach this member.");
+        flag("strict-reconfig-check", BOOL, "true", "Reject membership changes that would lose quorum.");
+        flag("pre-vote", BOOL, "true", "Run a Raft pre-vote before increasing the term.");
+        flag("max-learners", INT, "1", "Maximum number of learners.");
         flag(
                 "auto-compaction-retention",
                 STRING,
                 "0",
-                "History to keep when compacting by itself: a duration (hours if without a unit) or a number of"
-                        + " revisions; 0 for never.");
-        flag("auto-compaction-mode", STRING, "periodic", "How to read that: periodic or revision.");
+                "History that auto-compaction keeps: a duration (hours without a unit) or a number of"
+                        + " revisions; 0 disables it.");
+        flag("auto-compaction-mode", STRING, "periodic", "Auto-compaction mode: periodic or revision.");
     }
 
     private void discovery() {
         flag("discovery-endpoints", STRINGS, "", "Endpoints of the discovery service.")
                 .isRejected(NO_DISCOVERY);
         flag("discovery-token", STRING, "", "Token of the cluster to discover.").isRejected(NO_DISCOVERY);
-        flag("discovery-dial-timeout", DURATION, "2s", "Timeout of a connection to it.")
+        flag("discovery-dial-timeout", DURATION, "2s", "Discovery dial timeout.")
                 .hasNoEffect(NO_DISCOVERY);
-        flag("discovery-request-timeout", DURATION, "5s", "Timeout of a request to it.")
+        flag("discovery-request-timeout", DURATION, "5s", "Discovery request timeout.")
                 .hasNoEffect(NO_DISCOVERY);
-        flag("discovery-keepalive-time", DURATION, "2s", "Interval of pings to it.")
+        flag("discovery-keepalive-time", DURATION, "2s", "Discovery keepalive interval.")
                 .hasNoEffect(NO_DISCOVERY);
-        flag("discovery-keepalive-timeout", DURATION, "6s", "Wait for the answer to a ping.")
+        flag("discovery-keepalive-timeout", DURATION, "6s", "Discovery keepalive timeout.")
                 .hasNoEffect(NO_DISCOVERY);
-        flag("discovery-insecure-transport", BOOL, "true", "Talk to it without TLS.")
+        flag("discovery-insecure-transport", BOOL, "true", "Disable TLS for discovery.")
                 .hasNoEffect(NO_DISCOVERY);
-        flag("discovery-insecure-skip-tls-verify", BOOL, "false", "Do not verify its certificate.")
+        flag("discovery-insecure-skip-tls-verify", BOOL, "false", "Skip TLS verification for discovery.")
                 .hasNoEffect(NO_DISCOVERY);
-        flag("discovery-cert", STRING, "", "Client certificate for it.").hasNoEffect(NO_DISCOVERY);
-        flag("discovery-key", STRING, "", "Key of that certificate.").hasNoEffect(NO_DISCOVERY);
-        flag("discovery-cacert", STRING, "", "CA to verify it with.").hasNoEffect(NO_DISCOVERY);
-        flag("discovery-user", STRING, "", "User for it.").hasNoEffect(NO_DISCOVERY);
-        flag("discovery-password", STRING, "", "Password for it.").hasNoEffect(NO_DISCOVERY);
+        flag("discovery-cert", STRING, "", "Discovery client certificate.").hasNoEffect(NO_DISCOVERY);
+        flag("discovery-key", STRING, "", "Private key of --discovery-cert.").hasNoEffect(NO_DISCOVERY);
+        flag("discovery-cacert", STRING, "", "Discovery CA bundle.").hasNoEffect(NO_DISCOVERY);
+        flag("discovery-user", STRING, "", "Discovery user name.").hasNoEffect(NO_DISCOVERY);
+        flag("discovery-password", STRING, "", "Discovery password.").hasNoEffect(NO_DISCOVERY);
         flag("discovery-fallback", STRING, "exit", "What to do if discovery fails.")
                 .hasNoEffect(NO_DISCOVERY);
         flag("discovery-srv", STRING, "", "DNS domain whose SRV records name the members.")
@@ -375,40 +346,37 @@ public final class ServerFlags {
 
     private void clientTls() {
         section = Section.SECURITY;
-        flag("cert-file", STRING, "", "Certificate (chain) shown to clients, PEM; re-read when it changes.");
-        flag("key-file", STRING, "", "Its private key, PEM.");
-        flag("client-cert-auth", BOOL, "false", "Demand a certificate of every client.");
-        flag(
-                "trusted-ca-file",
-                STRING,
-                "",
-                "CA certificates that clients' must be signed by, PEM; re-read when it changes.");
-        flag("client-crl-file", STRING, "", "List of revoked client certificates.");
+        flag("cert-file", STRING, "", "Server certificate (chain) for client TLS, PEM; reloaded on change.");
+        flag("key-file", STRING, "", "Private key of --cert-file, PEM.");
+        flag("client-cert-auth", BOOL, "false", "Require client certificates (mutual TLS).");
+        flag("trusted-ca-file", STRING, "", "CA bundle to verify client certificates, PEM; reloaded on change.");
+        flag("client-crl-file", STRING, "", "Certificate revocation list (CRL) for clients.");
         flag("client-cert-allowed-cn", STRINGS, "", "Allowed common names (CN) of client certificates.");
-        flag("client-cert-allowed-hostname", STRINGS, "", "Host names of which a client certificate must bear one.");
-        flag("client-cert-file", STRING, "", "Certificate to call peers with.").hasNoEffect(NO_CLIENT);
-        flag("client-key-file", STRING, "", "Key of that certificate.").hasNoEffect(NO_CLIENT);
+        flag("client-cert-allowed-hostname", STRINGS, "", "Allowed host names (SAN) of client certificates.");
+        flag("client-cert-file", STRING, "", "Client certificate for the server's connections to itself.")
+                .hasNoEffect(NO_CLIENT);
+        flag("client-key-file", STRING, "", "Private key of --client-cert-file.")
+                .hasNoEffect(NO_CLIENT);
         flag(
                 "auto-tls",
                 BOOL,
                 "false",
-                "Serve clients with a certificate that is generated once and kept in the data directory. Clients"
-                        + " cannot verify it.");
-        flag("self-signed-cert-validity", UINT, "1", "Years that such a certificate is valid.");
+                "Use a self-signed certificate for client TLS, kept in the data directory. Clients cannot verify it.");
+        flag("self-signed-cert-validity", UINT, "1", "Validity of self-signed certificates, in years.");
     }
 
     private void peerTls() {
-        flag("peer-cert-file", STRING, "", "Certificate shown to other members.");
-        flag("peer-key-file", STRING, "", "Its private key.");
-        flag("peer-client-cert-auth", BOOL, "false", "Demand a certificate of other members.");
-        flag("peer-trusted-ca-file", STRING, "", "CA certificates that theirs must be signed by.");
-        flag("peer-client-cert-file", STRING, "", "Certificate for calls to other members.");
-        flag("peer-client-key-file", STRING, "", "Key of that certificate.");
-        flag("peer-crl-file", STRING, "", "List of revoked peer certificates.");
-        flag("peer-cert-allowed-cn", STRINGS, "", "Common names of which a peer certificate must bear one.");
-        flag("peer-cert-allowed-hostname", STRINGS, "", "Host names of which a peer certificate must bear one.");
+        flag("peer-cert-file", STRING, "", "Certificate (chain) for peer TLS, PEM.");
+        flag("peer-key-file", STRING, "", "Private key of --peer-cert-file, PEM.");
+        flag("peer-client-cert-auth", BOOL, "false", "Require peer certificates (mutual TLS).");
+        flag("peer-trusted-ca-file", STRING, "", "CA bundle to verify peer certificates, PEM.");
+        flag("peer-client-cert-file", STRING, "", "Certificate for outgoing peer connections.");
+        flag("peer-client-key-file", STRING, "", "Private key of --peer-client-cert-file.");
+        flag("peer-crl-file", STRING, "", "Certificate revocation list (CRL) for peers.");
+        flag("peer-cert-allowed-cn", STRINGS, "", "Allowed common names (CN) of peer certificates.");
+        flag("peer-cert-allowed-hostname", STRINGS, "", "Allowed host names (SAN) of peer certificates.");
         flag("peer-skip-client-san-verification", BOOL, "false", "Do not compare a peer's address with its SAN.");
-        flag("peer-auto-tls", BOOL, "false", "Serve peers with a generated certificate.");
+        flag("peer-auto-tls", BOOL, "false", "Use a self-signed certificate for peer TLS.");
     }
 
     private void access() {
@@ -419,12 +387,8 @@ public final class ServerFlags {
                 "cors",
                 STRINGS,
                 "*",
-                "Origins that browsers may call from; empty or * for any. For the JSON API it has to be given.");
-        flag(
-                "host-whitelist",
-                STRINGS,
-                "*",
-                "Host names that plain HTTP requests may be addressed to; empty or * for any.");
+                "Allowed CORS origins; empty or * for any. The JSON gateway allows none unless this is set.");
+        flag("host-whitelist", STRINGS, "*", "Allowed Host headers of HTTP requests without TLS; empty or * for any.");
     }
 
     private void auth() {
@@ -433,26 +397,25 @@ public final class ServerFlags {
                 "auth-token",
                 STRING,
                 "simple",
-                "Kind of token that users get: simple, or"
-                        + " jwt,pub-key=FILE,priv-key=FILE,sign-method=RS256,ttl=10m, which needs no memory of who has one.");
-        flag("auth-token-ttl", UINT, "300", "Seconds that a simple token is good for when it is not used.");
-        flag("bcrypt-cost", UINT, "10", "Cost of hashing a password, 4 to 31: each more takes twice the time.");
+                "Auth token type: simple, or the stateless jwt,pub-key=FILE,priv-key=FILE,sign-method=RS256,ttl=10m.");
+        flag("auth-token-ttl", UINT, "300", "Seconds until an unused simple token expires.");
+        flag("bcrypt-cost", UINT, "10", "bcrypt cost of password hashes, 4 to 31; each step doubles the time.");
     }
 
     private void monitoring() {
         section = Section.MONITORING;
-        flag("metrics", STRING, "basic", "basic, or extensive for the duration of every request too.");
+        flag("metrics", STRING, "basic", "basic, or extensive to add gRPC latency histograms.");
         flag(
                 "listen-metrics-urls",
                 URLS,
                 "",
-                "Further addresses for /metrics, /health, /livez and /readyz; https uses the clients' certificate.");
+                "Additional URLs for /metrics, /health, /livez and /readyz; https uses the client TLS settings.");
         flag(
                 "console-listen-url",
                 URLS,
                 "",
-                "Where the console in the browser is, as in http://localhost:2378: what fills the store, who uses it, how"
-                        + " the members are. Nowhere by default; https uses the clients' certificate.");
+                "URL of the web console; off by default. Protect it with --console-token-file, or with"
+                        + " https and --client-cert-auth.");
         flag(
                 "console-token-file",
                 STRING,
@@ -466,15 +429,11 @@ public final class ServerFlags {
 
     private void logging() {
         section = Section.LOGGING;
-        flag("logger", STRING, "zap", "Kind of logger; only etcd's value zap is known.");
+        flag("logger", STRING, "zap", "Logger; only zap is accepted.");
         flag("log-level", STRING, "info", "debug, info, warn, error, panic or fatal.");
         flag("log-format", STRING, "json", "json or console.");
-        flag(
-                "log-outputs",
-                STRINGS,
-                "default",
-                "Where to: default and stderr, stdout, or paths of files to append to.");
-        flag("enable-log-rotation", BOOL, "false", "Rotate the one file that is given as output.");
+        flag("log-outputs", STRINGS, "default", "Log targets: default (stderr), stderr, stdout, or file paths.");
+        flag("enable-log-rotation", BOOL, "false", "Rotate the single file in --log-outputs.");
         flag(
                 "log-rotation-config-json",
                 STRING,
@@ -499,19 +458,23 @@ public final class ServerFlags {
     private void features() {
         section = Section.FEATURES;
         flag("feature-gates", REPEATED, "", "Features to turn on or off: NAME=true,NAME=false and so on.");
-        flag("corrupt-check-time", DURATION, "0s", "Interval of comparing the members' data; 0 for never.");
-        flag("compact-hash-check-time", DURATION, "1m0s", "Interval of comparing hashes of compactions.");
-        flag("compaction-batch-limit", INT, "0", "Most revisions dropped in one step of a compaction; 0 means 1000.");
-        flag("compaction-sleep-interval", DURATION, "0s", "Pause between these steps; 0 means 10ms.");
+        flag(
+                "corrupt-check-time",
+                DURATION,
+                "0s",
+                "Interval between corruption checks across members; 0 disables them.");
+        flag("compact-hash-check-time", DURATION, "1m0s", "Interval between compaction hash checks.");
+        flag("compaction-batch-limit", INT, "0", "Maximum revisions per compaction batch; 0 means 1000.");
+        flag("compaction-sleep-interval", DURATION, "0s", "Pause between compaction batches; 0 means 10ms.");
         flag(
                 "watch-progress-notify-interval",
                 DURATION,
                 "0s",
-                "Interval of progress notifications to silent watchers; 0 means 10m.");
-        flag("bootstrap-defrag-threshold-megabytes", UINT, "0", "Give back space before serving if that frees so much.")
-                .hasNoEffect("space is given back while serving, without a pause");
-        flag("downgrade-check-time", DURATION, "5s", "Interval of looking at a downgrade's progress.")
-                .hasNoEffect("the members' versions are looked at every five seconds");
+                "Interval of progress notifications to idle watches; 0 means 10m.");
+        flag("bootstrap-defrag-threshold-megabytes", UINT, "0", "Defragment at startup if that frees this many MB.")
+                .hasNoEffect("defragmentation runs online");
+        flag("downgrade-check-time", DURATION, "5s", "Interval between downgrade status checks.")
+                .hasNoEffect("member versions are checked every five seconds");
         flag("v2-deprecation", STRING, "write-only", "Stage of etcd's v2 store.")
                 .hasNoEffect("there is no v2 store");
     }
@@ -522,13 +485,9 @@ public final class ServerFlags {
                 "force-new-cluster",
                 BOOL,
                 "false",
-                "Forget the other members at this start and go on as a cluster of this one. What a majority had"
-                        + " and this member had not is lost.");
-        flag(
-                "drop-damaged-rows",
-                BOOL,
-                "false",
-                "Go on without rows that have changed on disk, if no other member has them. Says which they are.");
-        flag("unsafe-no-fsync", BOOL, "false", "Never force the log to disk: a crash loses data.");
+                "Remove all other members and start as a single-member cluster. Writes that this member"
+                        + " lacks are lost.");
+        flag("drop-damaged-rows", BOOL, "false", "Drop and log corrupt rows if no other member has them.");
+        flag("unsafe-no-fsync", BOOL, "false", "Never fsync the WAL: a crash loses data.");
     }
 }

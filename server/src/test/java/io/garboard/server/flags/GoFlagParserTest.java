@@ -117,7 +117,10 @@ class GoFlagParserTest {
             })
     void anExperimentalFlagIsTakenAsItsSuccessor(String flag) throws FlagException {
         GoFlagParser.Result result = GoFlagParser.parse(List.of("--experimental-" + flag));
-        assertThat(result.warnings()).singleElement().asString().contains("--experimental-", " is gone from etcd 3.7");
+        assertThat(result.warnings())
+                .singleElement()
+                .asString()
+                .contains("--experimental-", " was removed in etcd 3.7");
         assertThat(ServerFlags.all()).anyMatch(successor -> result.values().isExplicit(successor.name()));
     }
 
