@@ -24,7 +24,7 @@ final class PluginContract {
     private static final int SHOWN_CHARS_MAX = 200;
 
     private static final Set<String> VERSIONS = Set.of("v2", "v2beta1");
-    private static final Pattern DOMAIN_NAME = Pattern.compile("[a-z0-9]([-a-z0-9.]*[a-z0-9])?\\.[a-z0-9-]+");
+    private static final Pattern DOMAIN_NAME = Pattern.compile("[a-z0-9]([-a-z0-9.]*[a-z0-9])?\\.[a-z0-9-]+\\.?");
 
     private final String name;
 

@@ -84,6 +84,14 @@ final class PluginAnswersTest {
     }
 
     @Test
+    void anAnnotationKeyMayEndWithOneDot() throws Exception {
+        plugin.changeEncrypt(response -> response.putAnnotations("a.example.", ByteString.EMPTY));
+        assertThat(service.wrap(SECRET, CONTEXT)).isNotNull();
+        plugin.changeEncrypt(response -> response.putAnnotations("a.example..", ByteString.EMPTY));
+        assertFails(Kind.INVALID_ANSWER, () -> service.wrap(SECRET, CONTEXT));
+    }
+
+    @Test
     void nonsenseFromEncryptIsRefused() {
         plugin.changeEncrypt(response -> response.clearCiphertext());
         assertFails(Kind.INVALID_ANSWER, () -> service.wrap(SECRET, CONTEXT));
