@@ -4,6 +4,7 @@ import com.linecorp.armeria.client.UnprocessedRequestException;
 import com.linecorp.armeria.common.ClosedSessionException;
 import com.linecorp.armeria.common.stream.ClosedStreamException;
 import java.net.ConnectException;
+import java.net.UnknownHostException;
 import java.security.GeneralSecurityException;
 import java.util.concurrent.CompletionException;
 import javax.net.ssl.SSLException;
@@ -38,6 +39,9 @@ final class ConnectionFailures {
         String message = cause.getMessage();
         if (cause instanceof ConnectException && message != null && message.contains("refused")) {
             return "connection refused";
+        }
+        if (cause instanceof UnknownHostException && message != null) {
+            return message;
         }
         String kind = cause.getClass().getSimpleName();
         return message == null || message.isEmpty() ? kind : kind + ": " + message;

@@ -26,20 +26,20 @@ final class OutboundSnapshots {
 
     void send(long memberId, SnapshotFile file, SnapshotCallback callback) {
         PeerLink link = links.find(memberId);
-        String url = link == null ? null : link.connectedUrl();
-        if (url == null) {
+        PeerEndpoint peer = link == null ? null : link.connected();
+        if (peer == null) {
             callback.failed("member " + Long.toHexString(memberId) + " is not reached");
             return;
         }
         OutboundSnapshot send =
                 new OutboundSnapshot(file, callback, context, context.metrics().of(memberId));
         underWay.add(send);
-        context.clients().snapshotLoop().execute(() -> start(send, memberId, url, file));
+        context.clients().snapshotLoop().execute(() -> start(send, memberId, peer, file));
     }
 
-    private void start(OutboundSnapshot send, long memberId, String url, SnapshotFile file) {
+    private void start(OutboundSnapshot send, long memberId, PeerEndpoint peer, SnapshotFile file) {
         EventLoop loop = context.clients().snapshotLoop();
-        WebClient client = PeerClients.client(url, context.clients().snapshots());
+        WebClient client = PeerClients.client(peer, context.clients().snapshots());
         var response = client.execute(
                 HttpRequest.of(OutboundSnapshot.headers(context.config(), memberId, file.header()), send));
         long stallMillis = STALL_SILENCES * context.config().timing().silenceMillis();

@@ -4,26 +4,21 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 
 import com.linecorp.armeria.client.ClientFactory;
 import com.linecorp.armeria.client.ClientFactoryBuilder;
-import com.linecorp.armeria.client.Endpoint;
 import com.linecorp.armeria.client.WebClient;
-import com.linecorp.armeria.common.SessionProtocol;
-import com.linecorp.armeria.common.util.DomainSocketAddress;
 import com.linecorp.armeria.common.util.EventLoopGroups;
-import io.garboard.client.ListenUrl;
 import io.garboard.proxy.tls.PeerTls;
 import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
+import io.netty.resolver.DefaultAddressResolverGroup;
 import io.netty.util.concurrent.Future;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ForkJoinPool;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -83,6 +78,8 @@ final class PeerClients {
     static ClientFactory factory(PeerConfig.Timing timing, @Nullable PeerTls tls, EventLoopGroup loop) {
         ClientFactoryBuilder builder = ClientFactory.builder()
                 .workerGroup(loop, false)
+                // Endpoints come resolved. The default would set up Netty's DNS client, with its public fallback.
+                .addressResolverGroupFactory(unused -> DefaultAddressResolverGroup.INSTANCE)
                 .connectTimeoutMillis(timing.connectMillis())
                 .idleTimeoutMillis(0)
                 .http2GracefulShutdownTimeoutMillis(0)
@@ -100,26 +97,14 @@ final class PeerClients {
         return builder.build();
     }
 
-    /**
-     * A client for a member's advertised URL, without time limits of its own.
-     *
-     * @throws IllegalArgumentException if the URL is not one
-     */
-    static WebClient client(String url, ClientFactory factory) {
-        ListenUrl parsed = ListenUrl.parse(url);
-        SessionProtocol protocol = parsed.scheme().isTls() ? SessionProtocol.H2 : SessionProtocol.H2C;
-        return WebClient.builder(protocol, endpoint(parsed))
+    /** A client for one address of a member, without time limits of its own. */
+    static WebClient client(PeerEndpoint peer, ClientFactory factory) {
+        return WebClient.builder(peer.protocol(), peer.endpoint())
                 .factory(factory)
                 .responseTimeoutMillis(0)
                 .writeTimeoutMillis(0)
                 .maxResponseLength(0)
                 .build();
-    }
-
-    private static Endpoint endpoint(ListenUrl url) {
-        return url.scheme().isUnix()
-                ? DomainSocketAddress.of(Path.of(url.path())).asEndpoint()
-                : Endpoint.of(url.host(), url.port());
     }
 
     EventLoop loop() {
@@ -147,14 +132,10 @@ final class PeerClients {
         close(factories, messageLoop, snapshotLoop);
     }
 
-    /**
-     * Closes clients, and then their threads. The order matters: a client that is closed forgets the addresses of host names
-     * in Java's common pool, which gives its thread a task for each. If that were gone, there would be a stack trace.
-     */
+    /** Closes clients, and then their threads. */
     static void close(Stream<ClientFactory> factories, EventLoopGroup... loops) {
         CompletableFuture.allOf(factories.map(ClientFactory::closeAsync).toArray(CompletableFuture<?>[]::new))
                 .join();
-        var unused = ForkJoinPool.commonPool().awaitQuiescence(1, SECONDS);
         List<Future<?>> ends = new ArrayList<>();
         for (EventLoopGroup loop : loops) {
             ends.add(loop.shutdownGracefully(0, 1, SECONDS));

@@ -27,7 +27,7 @@ final class PeerLink implements PeerStream.Owner {
     private final Set<StreamKind> streamsUp = EnumSet.noneOf(StreamKind.class);
     private List<String> urls;
     private volatile @Nullable WebClient client;
-    private volatile @Nullable String connectedUrl;
+    private volatile @Nullable PeerEndpoint connected;
     private volatile long activeSinceNanos;
     private volatile String lastFailure = "";
     private boolean closed;
@@ -47,10 +47,10 @@ final class PeerLink implements PeerStream.Owner {
         return memberId;
     }
 
-    /** The URL that the control stream is connected to; null while it is down. */
+    /** The address that the control stream is connected to; null while it is down. */
     @Nullable
-    String connectedUrl() {
-        return connectedUrl;
+    PeerEndpoint connected() {
+        return connected;
     }
 
     /** Queues a message for {@link #signal} to send, or drops it and says so. */
@@ -106,10 +106,10 @@ final class PeerLink implements PeerStream.Owner {
     }
 
     @Override
-    public void up(PeerStream stream, WebClient opened, String url) {
+    public void up(PeerStream stream, WebClient opened, PeerEndpoint endpoint) {
         if (stream == control) {
             client = opened;
-            connectedUrl = url;
+            connected = endpoint;
         }
         streamsUp.add(kindOf(stream));
         if (streamsUp.size() == StreamKind.values().length) {
@@ -117,7 +117,7 @@ final class PeerLink implements PeerStream.Owner {
             activeSinceNanos = now == 0 ? 1 : now;
             metrics.activated();
             lastFailure = "";
-            LOG.info("member {} is reached at {}", hex(), url);
+            LOG.info("member {} is reached at {}", hex(), endpoint.url());
         }
     }
 
@@ -130,7 +130,7 @@ final class PeerLink implements PeerStream.Owner {
             PeerStream stream, boolean wasUp, @Nullable HttpStatus refusal, String reason, List<Message> unsent) {
         if (stream == control) {
             client = null;
-            connectedUrl = null;
+            connected = null;
         }
         streamsUp.remove(kindOf(stream));
         boolean wasActive = activeSinceNanos != 0;

@@ -12,7 +12,9 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.EventLoop;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -20,7 +22,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One stream to one member: connects to its URLs in turn, sends what waits, notices when nobody answers, and begins again.
+ * One stream to one member: tries each address of each URL, sends what waits, notices when nobody answers, and begins again.
  *
  * <p>Confined to the network's event loop, but for {@link #offer} and {@link #signal}.
  */
@@ -32,7 +34,7 @@ final class PeerStream implements StreamRequest.Owner {
     /** Told of the stream's ups and downs. */
     interface Owner {
         /** The stream works. */
-        void up(PeerStream stream, WebClient client, String url);
+        void up(PeerStream stream, WebClient client, PeerEndpoint endpoint);
 
         /**
          * The stream does not work any more, or still not.
@@ -54,12 +56,14 @@ final class PeerStream implements StreamRequest.Owner {
     private final ByteBufAllocator alloc = PooledByteBufAllocator.DEFAULT;
     private final PeerMetrics.ForMember metrics;
     private final List<Message> batch = new ArrayList<>();
+    /** The addresses of the current URL that are left to try. */
+    private final Deque<PeerEndpoint> untried = new ArrayDeque<>();
     /** Set while the request could take a piece and there is none: then, and only then, a message must wake the loop. */
     private final AtomicBoolean idle = new AtomicBoolean();
 
     private @Nullable StreamRequest request;
     private @Nullable WebClient client;
-    private String url = "";
+    private @Nullable PeerEndpoint endpoint;
     private @Nullable Future<?> timer;
     private boolean up;
     private boolean closed;
@@ -103,11 +107,24 @@ final class PeerStream implements StreamRequest.Owner {
         if (closed) {
             return;
         }
-        url = reconnection.url();
+        var unused = PeerEndpoint.resolve(reconnection.url()).whenCompleteAsync(this::resolved, loop);
+    }
+
+    private void resolved(List<PeerEndpoint> addresses, @Nullable Throwable failure) {
+        if (failure != null) {
+            retry(false, null, ConnectionFailures.text(failure));
+        } else if (!closed) {
+            untried.addAll(addresses);
+            dial(untried.remove());
+        }
+    }
+
+    private void dial(PeerEndpoint address) {
+        endpoint = address;
         StreamRequest attempt = new StreamRequest(this);
         request = attempt;
         try {
-            WebClient opened = PeerClients.client(url, context.clients().stream(kind));
+            WebClient opened = PeerClients.client(address, context.clients().stream(kind));
             client = opened;
             PeerConfig config = context.config();
             HttpRequest http = HttpRequest.of(headers(config), attempt);
@@ -153,8 +170,8 @@ final class PeerStream implements StreamRequest.Owner {
         probeOpen = false;
         queue.open();
         WebClient opened = client;
-        if (opened != null) {
-            owner.up(this, opened, url);
+        if (opened != null && endpoint != null) {
+            owner.up(this, opened, endpoint);
         }
         timer = loop.scheduleAtFixedRate(
                 this::probe, 0, context.config().timing().probeMillis(), TimeUnit.MILLISECONDS);
@@ -244,6 +261,15 @@ final class PeerStream implements StreamRequest.Owner {
         probeDue = false;
         idle.set(false);
         cancelTimer();
+        if (wasUp || closed || refusal != null || untried.isEmpty()) {
+            retry(wasUp, refusal, reason);
+        } else {
+            dial(untried.remove());
+        }
+    }
+
+    private void retry(boolean wasUp, @Nullable HttpStatus refusal, String reason) {
+        untried.clear();
         owner.down(this, wasUp, refusal, reason, queue.close());
         if (!closed) {
             timer = loop.schedule(this::connect, reconnection.failed(wasUp), TimeUnit.MILLISECONDS);

@@ -18,6 +18,8 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -39,10 +41,12 @@ public final class RemoteMembers implements PeerDirectory {
         ClientFactory factory = PeerClients.factory(PeerConfig.Timing.DEFAULT, loaded, loop);
         try {
             for (String url : peerUrls) {
-                try {
-                    return askOne(url, factory, timeoutMillisEach);
-                } catch (IOException | IllegalArgumentException | CompletionException e) {
-                    failures.add(url + ": " + ConnectionFailures.text(e));
+                for (PeerEndpoint peer : resolve(url, timeoutMillisEach, failures)) {
+                    try {
+                        return askOne(peer, factory, timeoutMillisEach);
+                    } catch (IOException | IllegalArgumentException | CompletionException e) {
+                        failures.add(url + ": " + ConnectionFailures.text(e));
+                    }
                 }
             }
         } finally {
@@ -51,8 +55,23 @@ public final class RemoteMembers implements PeerDirectory {
         throw new IOException("no member answered (" + String.join("; ", failures) + ")");
     }
 
-    private static RemoteCluster askOne(String url, ClientFactory factory, long timeoutMillis) throws IOException {
-        AggregatedHttpResponse response = PeerClients.client(url, factory)
+    private static List<PeerEndpoint> resolve(String url, long timeoutMillis, List<String> failures) {
+        try {
+            return PeerEndpoint.resolve(url)
+                    .orTimeout(timeoutMillis, TimeUnit.MILLISECONDS)
+                    .join();
+        } catch (CompletionException e) {
+            failures.add(url + ": "
+                    + (e.getCause() instanceof TimeoutException
+                            ? "the name lookup timed out; check DNS"
+                            : ConnectionFailures.text(e)));
+            return List.of();
+        }
+    }
+
+    private static RemoteCluster askOne(PeerEndpoint peer, ClientFactory factory, long timeoutMillis)
+            throws IOException {
+        AggregatedHttpResponse response = PeerClients.client(peer, factory)
                 .execute(
                         HttpRequest.of(HttpMethod.GET, PeerProtocol.MEMBERS),
                         RequestOptions.builder()

@@ -1,0 +1,22 @@
+package io.garboard.server.launch;
+
+import java.security.Security;
+
+/** Leaves host names to the system's resolver, as etcd does. */
+public final class NameResolution {
+
+    private NameResolution() {}
+
+    /** Call it before the first lookup and before Armeria is loaded: both read their settings once. */
+    public static void useSystemResolver() {
+        // The JVM would keep an address for 30 s and a failure for 10 s, whatever the record's TTL.
+        disableCache("networkaddress.cache.ttl", "sun.net.inetaddr.ttl");
+        disableCache("networkaddress.cache.negative.ttl", "sun.net.inetaddr.negative.ttl");
+        // Armeria's default client would set up Netty's resolver, which turns to public DNS without a resolv.conf.
+        System.setProperty("com.linecorp.armeria.useJdkDnsResolver", "true");
+    }
+
+    private static void disableCache(String setting, String override) {
+        Security.setProperty(setting, System.getProperty(override, "0"));
+    }
+}
