@@ -4,10 +4,13 @@ import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
+import com.linecorp.armeria.common.logging.RequestLogProperty;
 import com.linecorp.armeria.common.util.DomainSocketAddress;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.SimpleDecoratingHttpService;
+import io.netty.util.Attribute;
+import io.netty.util.AttributeKey;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.security.cert.CertificateParsingException;
@@ -15,6 +18,7 @@ import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import javax.net.ssl.SSLPeerUnverifiedException;
@@ -25,12 +29,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A certificate that names hosts or addresses is only taken from there, as in etcd: the caller's address must be one of its
- * addresses, or belong to one of its names. The answer of the name service is remembered with the TLS session. Thread-safe.
+ * addresses, or belong to one of its names. The verdict is kept with the connection, since a TLS session can be
+ * resumed from another address. Thread-safe.
  */
 final class ClientAddressCheck extends SimpleDecoratingHttpService {
 
     private static final Logger LOG = LoggerFactory.getLogger(ClientAddressCheck.class);
-    private static final String REMEMBERED = ClientAddressCheck.class.getName();
+    private static final AttributeKey<Boolean> ADMITTED = AttributeKey.valueOf(ClientAddressCheck.class, "admitted");
     private static final int DNS_NAME = 2;
     private static final int IP_ADDRESS = 7;
 
@@ -52,28 +57,23 @@ final class ClientAddressCheck extends SimpleDecoratingHttpService {
             return unwrap().serve(ctx, req);
         }
         InetAddress caller = ctx.remoteAddress().getAddress();
-        if (session.getValue(REMEMBERED) != null
-                || names(certificate, IP_ADDRESS).contains(caller.getHostAddress())) {
+        if (admitted(ctx).get() != null || names(certificate, IP_ADDRESS).contains(withoutZone(caller))) {
             return unwrap().serve(ctx, req);
         }
         List<String> hosts = names(certificate, DNS_NAME);
         if (hosts.isEmpty()) {
             return names(certificate, IP_ADDRESS).isEmpty() ? unwrap().serve(ctx, req) : refuse(caller, certificate);
         }
-        return HttpResponse.of(CompletableFuture.supplyAsync(() -> belongs(caller, hosts), blocking)
-                .thenApplyAsync(belongs -> afterLookup(belongs, ctx, req, session, certificate), ctx.eventLoop()));
+        return HttpResponse.of(CompletableFuture.supplyAsync(() -> AddressNames.belongs(caller, hosts), blocking)
+                .thenApplyAsync(belongs -> afterLookup(belongs, ctx, req, certificate), ctx.eventLoop()));
     }
 
     private HttpResponse afterLookup(
-            boolean belongs,
-            ServiceRequestContext ctx,
-            HttpRequest req,
-            SSLSession session,
-            X509Certificate certificate) {
+            boolean belongs, ServiceRequestContext ctx, HttpRequest req, X509Certificate certificate) {
         if (!belongs) {
             return refuse(ctx.remoteAddress().getAddress(), certificate);
         }
-        session.putValue(REMEMBERED, true);
+        admitted(ctx).set(true);
         try {
             return unwrap().serve(ctx, req);
         } catch (Exception e) {
@@ -102,24 +102,14 @@ final class ClientAddressCheck extends SimpleDecoratingHttpService {
         return found;
     }
 
-    /** Asks the name service, first what the address is called, then where the names lead. Blocks. */
-    private static boolean belongs(InetAddress caller, List<String> hosts) {
-        String called = caller.getCanonicalHostName();
-        for (String host : hosts) {
-            boolean matches = host.startsWith("*.") ? called.endsWith(host.substring(1)) : called.equals(host);
-            if (matches || (!host.startsWith("*.") && leadsTo(host, caller))) {
-                return true;
-            }
-        }
-        return false;
+    private static Attribute<Boolean> admitted(ServiceRequestContext ctx) {
+        return Objects.requireNonNull(
+                        ctx.log().ensureAvailable(RequestLogProperty.SESSION).channel())
+                .attr(ADMITTED);
     }
 
-    private static boolean leadsTo(String host, InetAddress caller) {
-        try {
-            return List.of(InetAddress.getAllByName(host)).contains(caller);
-        } catch (UnknownHostException e) {
-            return false;
-        }
+    private static String withoutZone(InetAddress address) throws UnknownHostException {
+        return InetAddress.getByAddress(address.getAddress()).getHostAddress();
     }
 
     private HttpResponse refuse(InetAddress caller, X509Certificate certificate) {

@@ -1,0 +1,108 @@
+package io.garboard.proxy.peer;
+
+import io.netty.resolver.HostsFileEntriesProvider;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Properties;
+import java.util.stream.Stream;
+import javax.naming.Context;
+import javax.naming.NamingException;
+import javax.naming.directory.Attribute;
+import javax.naming.directory.DirContext;
+import javax.naming.directory.InitialDirContext;
+
+/**
+ * Whether an address belongs to a certificate's DNS names. The JDK tells one name of an address, and etcd considers all, so
+ * the hosts file and the PTR records are read here. Blocks.
+ *
+ * <p>Source: {@code isHostInDNS} in etcd's {@code client/pkg/transport/listener_tls.go}.
+ */
+final class AddressNames {
+
+    private AddressNames() {}
+
+    static boolean belongs(InetAddress address, List<String> patterns) {
+        return belongs(address, patterns, HostsFileEntriesProvider.parser().parseSilently());
+    }
+
+    static boolean belongs(InetAddress address, List<String> patterns, HostsFileEntriesProvider hosts) {
+        List<String> listed = Stream.of(hosts.ipv4Entries(), hosts.ipv6Entries())
+                .flatMap(entries -> entries.entrySet().stream())
+                .filter(entry -> entry.getValue().contains(address))
+                .map(Map.Entry::getKey)
+                .toList();
+        if (matches(listed, patterns) || patterns.stream().anyMatch(name -> resolvesTo(name, address))) {
+            return true;
+        }
+        // As in Go, an entry in the hosts file hides what DNS says.
+        return listed.isEmpty() && (matches(systemName(address), patterns) || matches(ptrRecords(address), patterns));
+    }
+
+    private static boolean matches(List<String> names, List<String> patterns) {
+        return names.stream().map(AddressNames::normalize).anyMatch(name -> patterns.stream()
+                .map(AddressNames::normalize)
+                .anyMatch(pattern ->
+                        pattern.startsWith("*.") ? name.endsWith(pattern.substring(1)) : name.equals(pattern)));
+    }
+
+    private static String normalize(String name) {
+        return name.toLowerCase(Locale.ROOT).replaceFirst("\\.$", "");
+    }
+
+    private static boolean resolvesTo(String name, InetAddress address) {
+        try {
+            return !name.startsWith("*.")
+                    && List.of(InetAddress.getAllByName(name)).contains(address);
+        } catch (UnknownHostException e) {
+            return false;
+        }
+    }
+
+    /** Covers the other sources in nsswitch.conf. */
+    private static List<String> systemName(InetAddress address) {
+        String name = address.getCanonicalHostName();
+        return name.equals(address.getHostAddress()) ? List.of() : List.of(name);
+    }
+
+    /** Asks the servers in resolv.conf, or localhost if there are none. */
+    @SuppressWarnings("BanJNDI") // reads DNS records as text, and looks up no object
+    private static List<String> ptrRecords(InetAddress address) {
+        Properties settings = new Properties();
+        settings.setProperty(Context.INITIAL_CONTEXT_FACTORY, "com.sun.jndi.dns.DnsContextFactory");
+        settings.setProperty("com.sun.jndi.dns.timeout.retries", "2");
+        try {
+            DirContext dns = new InitialDirContext(settings);
+            try {
+                Attribute records = dns.getAttributes(reverseName(address), new String[] {"PTR"})
+                        .get("PTR");
+                return records == null
+                        ? List.of()
+                        : Collections.list(records.getAll()).stream()
+                                .map(Object::toString)
+                                .toList();
+            } finally {
+                dns.close();
+            }
+        } catch (NamingException e) {
+            return List.of();
+        }
+    }
+
+    static String reverseName(InetAddress address) {
+        boolean v4 = address.getAddress().length == 4;
+        List<String> labels = new ArrayList<>(List.of(v4 ? "in-addr.arpa." : "ip6.arpa."));
+        for (byte part : address.getAddress()) {
+            labels.add(
+                    0,
+                    v4
+                            ? Integer.toString(part & 0xff)
+                            : Integer.toHexString(part & 0xf) + "." + Integer.toHexString((part >> 4) & 0xf));
+        }
+        return String.join(".", labels);
+    }
+}
