@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 public record ListenUrl(Scheme scheme, String host, int port, String path) {
 
     private static final Pattern IPV4 = Pattern.compile("(\\d{1,3})\\.(\\d{1,3})\\.(\\d{1,3})\\.(\\d{1,3})");
-    private static final Pattern PORT = Pattern.compile("\\d{1,5}");
+    private static final Pattern PORT = Pattern.compile("0*\\d{1,5}");
 
     /** How a listener speaks. */
     public enum Scheme {
@@ -117,6 +117,19 @@ public record ListenUrl(Scheme scheme, String host, int port, String path) {
     /** What a server's certificate must be valid for. For a unix socket that is its file name up to a colon, as in etcd. */
     public String serverName() {
         return scheme.isUnix() ? path.substring(path.lastIndexOf('/') + 1).replaceFirst(":.*", "") : host;
+    }
+
+    /** Whether both lead to one socket, however their hosts are spelled. May ask the system's resolver, and block. */
+    public boolean isSameAddress(ListenUrl other) {
+        if (scheme != other.scheme || port != other.port || host.isEmpty() || other.host.isEmpty()) {
+            return equals(other);
+        }
+        try {
+            return host.equalsIgnoreCase(other.host)
+                    || InetAddress.getByName(host).equals(InetAddress.getByName(other.host));
+        } catch (UnknownHostException e) {
+            return false;
+        }
     }
 
     /** Whether it means all addresses, which a listener may and an advertised URL must not. */

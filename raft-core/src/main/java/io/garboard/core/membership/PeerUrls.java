@@ -3,8 +3,11 @@ package io.garboard.core.membership;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +19,9 @@ public final class PeerUrls {
 
     private static final Set<String> SCHEMES = Set.of("http", "https");
 
+    /** {@link URI#getHost} knows no underscores, nor a last label that starts with a digit. */
+    private static final Pattern AUTHORITY = Pattern.compile("(?:.*@)?(?:\\[.+]|[^:@]+):0*(\\d{1,5})");
+
     private PeerUrls() {}
 
     /** Sorted, without blanks around them; null if there is none, or one that no member can be reached at. */
@@ -23,6 +29,8 @@ public final class PeerUrls {
         TreeSet<String> urls = new TreeSet<>();
         for (String url : given) {
             String text = url.strip();
+            int colon = Math.max(0, text.indexOf(':'));
+            text = text.substring(0, colon).toLowerCase(Locale.ROOT) + text.substring(colon);
             if (!isPeerUrl(text)) {
                 return null;
             }
@@ -32,16 +40,16 @@ public final class PeerUrls {
     }
 
     private static boolean isPeerUrl(String text) {
-        if (text.startsWith("unix://") || text.startsWith("unixs://")) {
-            return text.indexOf("://") + 3 < text.length();
+        if (text.startsWith("unix:") || text.startsWith("unixs:")) {
+            return !text.matches("unixs?:(//)?");
         }
         try {
             URI uri = new URI(text);
+            Matcher authority = AUTHORITY.matcher(String.valueOf(uri.getRawAuthority()));
             return uri.getScheme() != null
                     && SCHEMES.contains(uri.getScheme())
-                    && uri.getHost() != null
-                    && uri.getPort() >= 0
-                    && uri.getPort() <= 65_535
+                    && authority.matches()
+                    && Integer.parseInt(authority.group(1)) <= 65_535
                     && uri.getPath().isEmpty();
         } catch (URISyntaxException e) {
             return false;

@@ -1,5 +1,6 @@
 package io.garboard.server.wiring;
 
+import io.garboard.client.ListenUrl;
 import io.garboard.core.member.ClusterSettings;
 import io.garboard.core.membership.ClusterIdentity;
 import io.garboard.core.membership.ClusterMember;
@@ -168,7 +169,19 @@ final class ClusterBootstrap {
                 return entry.getKey();
             }
         }
+        // As in etcd, "member add" and the flag may spell an address differently.
+        for (Map.Entry<String, List<String>> entry : cluster.members().entrySet()) {
+            if (covers(entry.getValue(), member.peerUrls()) && covers(member.peerUrls(), entry.getValue())) {
+                return entry.getKey();
+            }
+        }
         return null;
+    }
+
+    private static boolean covers(List<String> urls, List<String> others) {
+        return others.stream()
+                .map(ListenUrl::parse)
+                .allMatch(other -> urls.stream().map(ListenUrl::parse).anyMatch(other::isSameAddress));
     }
 
     /** {@code --force-new-cluster} is for a member with a log alone. */
