@@ -78,6 +78,15 @@ public final class ActiveCalls {
         member.auth().awaitToken(context, next);
     }
 
+    /** Whether the client insists on a leader, and this member serves but knows none. */
+    boolean lacksLeader(Exchange.Transport<?> client) {
+        return !stopping && !member.hasLeader() && requiresLeader(client);
+    }
+
+    boolean isStopping() {
+        return stopping;
+    }
+
     static boolean requiresLeader(Exchange.Transport<?> client) {
         return "true".equals(client.header(REQUIRE_LEADER));
     }

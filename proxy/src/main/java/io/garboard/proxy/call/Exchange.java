@@ -115,6 +115,7 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> imp
     private final Runnable whenRoom = this::roomAgain;
     private Work work = Work.NONE;
     private int workBytes;
+    private int leaderPolls;
     /** Of its requests, until it ends. */
     private long keptBytes;
     /** When it was let in: what a unary call's client takes to send its request is not the server's time. */
@@ -148,7 +149,12 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> imp
     }
 
     private void openedUnlessEnded() {
-        if (!ended) {
+        if (ended) {
+            return;
+        }
+        if (opening.calls().lacksLeader(transport) && leaderPolls++ < WatchResumption.leaderPolls(opening.name())) {
+            later(WatchResumption.LEADER_POLL_MILLIS, this::openedUnlessEnded);
+        } else {
             opened();
         }
     }
@@ -289,7 +295,9 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> imp
     public final void end(Status status) {
         if (!ended) {
             finish(status.getCode());
-            transport.end(status);
+            // A client that insists on a leader has asked to be told that there is none.
+            boolean leaderless = leaderPolls > 0 && leaderPolls > WatchResumption.leaderPolls(opening.name());
+            transport.end(leaderless ? status : WatchResumption.retryable(opening.name(), status));
         }
     }
 

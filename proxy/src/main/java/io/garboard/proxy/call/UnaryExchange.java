@@ -16,6 +16,7 @@ public final class UnaryExchange<I extends MessageLite, O extends MessageLite> e
         implements UnaryHandler.Reply<O> {
 
     private final UnaryHandler<I, O> handler;
+    private final String method;
     private final Predicate<I> servedByLearner;
     private @Nullable AnswerBuffer rows;
     private @Nullable I request;
@@ -26,6 +27,7 @@ public final class UnaryExchange<I extends MessageLite, O extends MessageLite> e
         super(opening);
         this.servedByLearner = servedByLearner;
         this.handler = handler;
+        this.method = opening.name();
     }
 
     @Override
@@ -78,7 +80,10 @@ public final class UnaryExchange<I extends MessageLite, O extends MessageLite> e
         long madeBytes = made(response, rows);
         onEventLoop(() -> {
             try {
-                if (mayKeep(madeBytes)) {
+                if (calls().isStopping() && WatchResumption.isAuthenticate(method)) {
+                    // The client might first use the token after the restart, which forgets simple tokens.
+                    answer(GrpcErrors.status(EtcdError.STOPPED), null);
+                } else if (mayKeep(madeBytes)) {
                     answer(Status.OK, response);
                 } else {
                     answer(GrpcErrors.status(leftOut()), null);

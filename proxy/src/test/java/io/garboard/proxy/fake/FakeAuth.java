@@ -43,6 +43,12 @@ import org.jspecify.annotations.Nullable;
 /** Of a member where authentication is off. */
 final class FakeAuth implements AuthService {
 
+    private final FakeMember member;
+
+    FakeAuth(FakeMember member) {
+        this.member = member;
+    }
+
     @Override
     public void awaitToken(RequestContext context, Runnable next) {
         next.run();
@@ -61,7 +67,7 @@ final class FakeAuth implements AuthService {
     @Override
     public void authenticate(
             RequestContext context, AuthenticateRequest request, ResponseCallback<AuthenticateResponse> callback) {
-        callback.fail(EtcdError.AUTH_NOT_ENABLED);
+        member.authenticate.accept(callback);
     }
 
     @Override

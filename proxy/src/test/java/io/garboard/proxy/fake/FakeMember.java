@@ -4,10 +4,14 @@ import io.garboard.core.error.EtcdError;
 import io.garboard.core.service.AuthService;
 import io.garboard.core.service.Member;
 import io.garboard.core.service.MemberMetrics;
+import io.garboard.core.service.ResponseCallback;
 import io.garboard.etcd.rpc.AlarmMember;
+import io.garboard.etcd.rpc.AuthenticateResponse;
 import io.garboard.etcd.rpc.ResponseHeader;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 
 /** A member in memory. Its parts are public so that a test can set the scene. Thread-safe. */
 public final class FakeMember implements Member {
@@ -22,6 +26,11 @@ public final class FakeMember implements Member {
     public final FakeCluster cluster = new FakeCluster(this);
     public volatile String clusterVersion = "3.7.0";
     public volatile boolean leaderKnown = true;
+    /** For how many more looks an election lasts. */
+    public final AtomicInteger leaderlessLooks = new AtomicInteger();
+
+    public volatile Consumer<ResponseCallback<AuthenticateResponse>> authenticate =
+            callback -> callback.fail(EtcdError.AUTH_NOT_ENABLED);
     public volatile boolean learner;
     public volatile Map<String, Long> learnerPromotionsFailed = Map.of();
     public volatile List<AlarmMember> raised = List.of();
@@ -53,7 +62,7 @@ public final class FakeMember implements Member {
 
     @Override
     public AuthService auth() {
-        return new FakeAuth();
+        return new FakeAuth(this);
     }
 
     @Override
@@ -63,7 +72,7 @@ public final class FakeMember implements Member {
 
     @Override
     public boolean hasLeader() {
-        return leaderKnown;
+        return leaderKnown && leaderlessLooks.getAndUpdate(left -> Math.max(0, left - 1)) == 0;
     }
 
     @Override
