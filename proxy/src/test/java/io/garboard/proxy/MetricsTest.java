@@ -62,6 +62,7 @@ final class MetricsTest {
         // Series that exist from the first event on.
         PROXY.get("/readyz");
         PROXY.get("/livez");
+        PROXY.metrics.durations().operations().applied("Put", true, 1);
         put("k");
         Map<String, String> expected = new TreeMap<>();
         for (String line : lines("etcd-3.5.30-metrics.txt")) {

@@ -57,7 +57,7 @@ public final class ServedMethods {
                                 new RangeStreamExchange(opening, clientKv, limits.maxRequestBytes()));
         methods.stream(
                 WatchGrpc.getWatchMethod(),
-                (Opening<WatchResponse> opening) -> new WatchExchange(opening, member.watch()));
+                (Opening<WatchResponse> opening) -> new WatchExchange(opening, member.watch(), durations.watchSends()));
         LeaseService lease = member.lease();
         methods
                 .unary(LeaseGrpc.getLeaseGrantMethod(), lease::grant)

@@ -7,6 +7,7 @@ import io.garboard.etcd.rpc.WatchRequest;
 import io.garboard.etcd.wire.WatchResponse;
 import io.garboard.proxy.call.GrpcErrors;
 import io.garboard.proxy.call.PolledExchange;
+import io.garboard.proxy.metrics.WatchSendMetrics;
 import io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
@@ -14,11 +15,13 @@ import org.jspecify.annotations.Nullable;
 final class WatchExchange extends PolledExchange<WatchRequest, WatchResponse> {
 
     private final WatchService watch;
+    private final WatchSendMetrics metrics;
     private @Nullable WatchStream stream;
 
-    WatchExchange(Opening<WatchResponse> opening, WatchService watch) {
+    WatchExchange(Opening<WatchResponse> opening, WatchService watch, WatchSendMetrics metrics) {
         super(opening);
         this.watch = watch;
+        this.metrics = metrics;
     }
 
     @Override
@@ -29,6 +32,11 @@ final class WatchExchange extends PolledExchange<WatchRequest, WatchResponse> {
     @Override
     protected @Nullable WatchResponse poll() {
         return stream == null ? null : stream.poll();
+    }
+
+    @Override
+    protected void sent(WatchResponse response, long nanos) {
+        metrics.sent(response, nanos);
     }
 
     @Override

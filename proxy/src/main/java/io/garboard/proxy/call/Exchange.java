@@ -291,6 +291,14 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> imp
         }
     }
 
+    /** Ends the call because a request cannot be read. */
+    public final void unreadable(Status status) {
+        if (!ended) {
+            opening.counts().receiveFailed();
+            end(status);
+        }
+    }
+
     /** Ends the call; does nothing if it has ended. */
     public final void end(Status status) {
         if (!ended) {

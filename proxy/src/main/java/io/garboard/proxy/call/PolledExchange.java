@@ -34,6 +34,9 @@ public abstract class PolledExchange<I extends MessageLite, O extends MessageLit
     /** With what the stream is to end, or null. Asked before and after each response. */
     protected abstract @Nullable Status ending();
 
+    /** A response is with the transport. Those that went in one piece share its time evenly. */
+    protected void sent(O response, long nanos) {}
+
     /** There may be something to poll. Any thread: many calls before the loop comes round are one. */
     protected final void schedulePump() {
         if (pumpScheduled.compareAndSet(false, true)) {
@@ -84,10 +87,12 @@ public abstract class PolledExchange<I extends MessageLite, O extends MessageLit
 
     /** Sends a response, and with it what is there already and short. */
     private void sendWith(O first) {
+        long startNanos = System.nanoTime();
         long bytes = first.getSerializedSize();
         O next = bytes < PIECE_BYTES ? poll() : null;
         if (next == null) {
             send(first);
+            sent(first, System.nanoTime() - startNanos);
             return;
         }
         List<O> responses = new ArrayList<>();
@@ -98,6 +103,10 @@ public abstract class PolledExchange<I extends MessageLite, O extends MessageLit
             next = bytes < PIECE_BYTES && responses.size() < MAX_MESSAGES ? poll() : null;
         }
         send(responses);
+        long eachNanos = (System.nanoTime() - startNanos) / responses.size();
+        for (O response : responses) {
+            sent(response, eachNanos);
+        }
     }
 
     @Override

@@ -53,7 +53,7 @@ final class GrpcCall<I extends Message, O extends MessageLite> extends HttpCall<
             return true;
         }
         if (reader.problem() != null) {
-            exchange.end(reader.problem());
+            exchange.unreadable(reader.problem());
             return true;
         }
         return false;
@@ -71,7 +71,7 @@ final class GrpcCall<I extends Message, O extends MessageLite> extends HttpCall<
             message = method.parser().parseFrom(input);
             input.checkLastTagWas(0);
         } catch (InvalidProtocolBufferException e) {
-            exchange.end(method.isUnary() ? GrpcErrors.malformed() : GrpcErrors.malformedInStream());
+            exchange.unreadable(method.isUnary() ? GrpcErrors.malformed() : GrpcErrors.malformedInStream());
             return;
         }
         if (method.clientSendsOneMessage() && !method.isUnary()) {
@@ -87,7 +87,7 @@ final class GrpcCall<I extends Message, O extends MessageLite> extends HttpCall<
         if (method.isUnary()) {
             exchange.end(reader.isInMessage() ? GrpcErrors.endInUnaryMessage() : GrpcErrors.noMessage());
         } else if (reader.isInMessage()) {
-            exchange.end(GrpcErrors.endInMessage());
+            exchange.unreadable(GrpcErrors.endInMessage());
         } else if (only == null && method.clientSendsOneMessage()) {
             exchange.end(GrpcErrors.noMessageInStream());
         } else {

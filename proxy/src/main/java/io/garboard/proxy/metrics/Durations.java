@@ -1,6 +1,7 @@
 package io.garboard.proxy.metrics;
 
 import io.garboard.core.metrics.DurationObserver;
+import io.garboard.core.metrics.OperationObserver;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
@@ -30,6 +31,11 @@ public final class Durations {
                 "The latency distribution of giving space back."),
         BACKEND_SNAPSHOT(
                 "etcd_disk_backend_snapshot_duration_seconds", 10_000, 17, "The latency distribution of snapshots."),
+        SNAPSHOT_SAVE(
+                "etcd_snap_db_save_total_duration_seconds",
+                100_000,
+                10,
+                "Time to receive and store a peer's snapshot."),
         HASH("etcd_mvcc_hash_duration_seconds", 10_000, 15, "The latency distribution of hashing everything."),
         HASH_REVISION(
                 "etcd_mvcc_hash_rev_duration_seconds",
@@ -53,7 +59,12 @@ public final class Durations {
     private final AtomicInteger defragmentations = new AtomicInteger();
     private final Map<Kind, DurationObserver> observers = new EnumMap<>(Kind.class);
 
-    Durations(MeterRegistry registry) {
+    private final OperationObserver operations;
+    private final WatchSendMetrics watchSends;
+
+    Durations(MeterRegistry registry, Histograms histograms) {
+        operations = new OperationMetrics(registry, histograms);
+        watchSends = new WatchSendMetrics(histograms);
         for (Kind kind : Kind.values()) {
             observers.put(kind, register(kind, registry));
         }
@@ -67,7 +78,8 @@ public final class Durations {
         return defragmentations;
     }
 
-    private static DurationObserver register(Kind kind, MeterRegistry registry) {
+    /** Registers the histogram, or finds it if it is there. */
+    public static DurationObserver register(Kind kind, MeterRegistry registry) {
         Timer timer = Timer.builder(kind.metricName)
                 .description(kind.help)
                 .serviceLevelObjectives(doubling(kind.firstBucketMicros, kind.buckets))
@@ -86,5 +98,13 @@ public final class Durations {
     /** Where to report durations of this kind. */
     public DurationObserver observer(Kind kind) {
         return Objects.requireNonNull(observers.get(kind));
+    }
+
+    public OperationObserver operations() {
+        return operations;
+    }
+
+    public WatchSendMetrics watchSends() {
+        return watchSends;
     }
 }

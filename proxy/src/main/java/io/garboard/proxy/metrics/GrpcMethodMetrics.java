@@ -14,6 +14,7 @@ public final class GrpcMethodMetrics {
     private final LongAdder started = new LongAdder();
     private final LongAdder received = new LongAdder();
     private final LongAdder sent = new LongAdder();
+    private final LongAdder receiveFailures = new LongAdder();
     private final LongAdder[] handled = new LongAdder[Status.Code.values().length];
     private final @Nullable LatencyRecorder latency;
 
@@ -61,6 +62,14 @@ public final class GrpcMethodMetrics {
     public void messageSent(int sizeBytes) {
         sent.increment();
         bytes.sent.add(sizeBytes);
+    }
+
+    public void receiveFailed() {
+        receiveFailures.increment();
+    }
+
+    long receiveFailures() {
+        return receiveFailures.sum();
     }
 
     String type() {

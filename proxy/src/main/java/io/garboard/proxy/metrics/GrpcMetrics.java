@@ -40,6 +40,9 @@ public final class GrpcMetrics {
         Duration.ofSeconds(10)
     };
 
+    private static final Map<String, String> STREAM_APIS =
+            Map.of("etcdserverpb.Watch/Watch", "watch", "etcdserverpb.Lease/LeaseKeepAlive", "lease-keepalive");
+
     private final MeterRegistry registry;
     private final boolean extensive;
     private final ByteCounts bytes = new ByteCounts();
@@ -79,6 +82,15 @@ public final class GrpcMetrics {
                     metrics,
                     m -> m.handled(code),
                     tags.and("grpc_code", codeName(code)));
+        }
+        String api = STREAM_APIS.get(descriptor.getFullMethodName());
+        if (api != null) {
+            function(
+                    "etcd_network_server_stream_failures_total",
+                    "Streams ended by a request that could not be read.",
+                    metrics,
+                    GrpcMethodMetrics::receiveFailures,
+                    Tags.of("Type", "receive", "API", api));
         }
         return metrics;
     }

@@ -22,6 +22,9 @@ public final class MemberMeters {
     private final MeterRegistry registry;
     private final MemberMetrics metrics;
     private final MultiGauge clusterVersion;
+    private final MultiGauge knownPeers;
+    private final MultiGauge alarms;
+    private final Member member;
     private final Supplier<String> agreedVersion;
     /** A counter in etcd, too. */
     private final MultiGauge failedPromotions;
@@ -35,6 +38,14 @@ public final class MemberMeters {
                 .register(registry);
         this.failedPromotions = MultiGauge.builder("etcd_server_learner_promote_failures")
                 .description("Promotions of learners that failed while this member leads.")
+                .register(registry);
+        this.knownPeers = MultiGauge.builder("etcd_network_known_peers")
+                .description("1 for each member of the cluster, 0 for each that was removed.")
+                .tag("Local", Long.toHexString(member.header().getMemberId()))
+                .register(registry);
+        this.member = member;
+        this.alarms = MultiGauge.builder("etcd_debugging_server_alarms")
+                .description("1 for each raised alarm.")
                 .register(registry);
         bindIdentity(member, versions);
         for (MemberMetric metric : MemberMetric.values()) {
@@ -52,6 +63,22 @@ public final class MemberMeters {
                     .getOrDefault(reason, 0L)));
         }
         failedPromotions.register(rows);
+        List<MultiGauge.Row<?>> peers = new ArrayList<>();
+        for (long id : metrics.knownPeers().keySet()) {
+            peers.add(MultiGauge.Row.of(
+                    Tags.of("Remote", Long.toHexString(id)),
+                    metrics,
+                    m -> m.knownPeers().getOrDefault(id, false) ? 1 : 0));
+        }
+        knownPeers.register(peers);
+        alarms.register(member.alarms().stream()
+                .map(alarm -> Tags.of(
+                        "server_id",
+                        Long.toHexString(alarm.getMemberID()),
+                        "alarm_type",
+                        alarm.getAlarm().name()))
+                .<MultiGauge.Row<?>>map(tags -> MultiGauge.Row.of(tags, () -> 1))
+                .toList());
         Tags version = Tags.of("cluster_version", majorMinor(agreedVersion.get()));
         clusterVersion.register(List.of(MultiGauge.Row.of(version, () -> 1)));
     }

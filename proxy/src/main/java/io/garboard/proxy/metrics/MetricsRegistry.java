@@ -28,7 +28,7 @@ public final class MetricsRegistry implements MetricsScrape, AutoCloseable {
 
     public MetricsRegistry() {
         registry.config().namingConvention(new EtcdNames());
-        durations = new Durations(registry);
+        durations = new Durations(registry, new Histograms(registry.getPrometheusRegistry()));
         new ProcessMetrics().bindTo(registry);
         new JvmMemoryMetrics().bindTo(registry);
         new JvmThreadMetrics().bindTo(registry);
@@ -44,6 +44,13 @@ public final class MetricsRegistry implements MetricsScrape, AutoCloseable {
     public double value(String gauge) {
         Gauge found = registry.find(gauge).gauge();
         return found == null ? Double.NaN : found.value();
+    }
+
+    public void featureGate(String name, String stage, boolean enabled) {
+        Gauge.builder("etcd_server_feature_enabled", () -> enabled ? 1 : 0)
+                .tags("name", name, "stage", stage)
+                .description("1 for each feature gate that is on.")
+                .register(registry);
     }
 
     /** Histograms that the core fills. */

@@ -1,5 +1,6 @@
 package io.garboard.proxy.peer;
 
+import io.garboard.proxy.metrics.Durations;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -119,7 +120,15 @@ public final class PeerMetrics {
         }
 
         SnapshotMetrics.Underway receivingSnapshot() {
-            return snapshotsIn.begin();
+            SnapshotMetrics.Underway transfer = snapshotsIn.begin();
+            long startedNanos = System.nanoTime();
+            return success -> {
+                if (success) {
+                    Durations.register(Durations.Kind.SNAPSHOT_SAVE, registry)
+                            .observeNanos(System.nanoTime() - startedNanos);
+                }
+                transfer.ended(success);
+            };
         }
     }
 

@@ -10,6 +10,8 @@ import io.garboard.core.error.EtcdError;
 import io.garboard.core.lease.Lessor;
 import io.garboard.core.membership.ClusterMembership;
 import io.garboard.core.membership.MembershipChanges;
+import io.garboard.core.metrics.OperationNames;
+import io.garboard.core.metrics.OperationObserver;
 import io.garboard.core.mvcc.AnswerBudget;
 import io.garboard.core.mvcc.MvccStore;
 import io.garboard.core.mvcc.Result;
@@ -25,6 +27,7 @@ import io.garboard.core.snapshot.PreparedSnapshot;
 import io.garboard.core.storage.AppliedPosition;
 import io.garboard.core.storage.BufferedStorage;
 import io.garboard.core.watch.WatchHub;
+import io.garboard.etcd.rpc.LeaseGrantResponse;
 import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -101,7 +104,7 @@ public final class ReplicatedState implements StateMachine {
         this.executor = new CommandExecutor(parts, headers);
         this.answers = new BatchAnswers(answerMemory, nanoClock);
         this.durations = durations;
-        this.compactions = new ScheduledCompactions(store, storage, nanoClock, config);
+        this.compactions = new ScheduledCompactions(store, storage, nanoClock, config, durations.observer);
         this.commitTimer = new EngineCommitTimer(
                 storage, nanoClock, config.commitInterval().toNanos());
         this.snapshots = snapshots;
@@ -205,7 +208,9 @@ public final class ReplicatedState implements StateMachine {
     }
 
     private void execute(Command command, long term, @Nullable PendingCommand pending) throws StorageException {
+        long startNanos = durations.nanoClock.getAsLong();
         Result<? extends MessageLite> result = executor.execute(command, term, answers.budget(pending));
+        durations.executed(command, result, startNanos);
         if (pending == null) {
             return;
         }
@@ -288,7 +293,7 @@ public final class ReplicatedState implements StateMachine {
     }
 
     /**
-     * Notices batches that took too long to apply, since everything else waits for them meanwhile.
+     * Times commands, and notices batches that took too long to apply, since everything else waits for them meanwhile.
      *
      * <p>{@link #start} and {@link #end} are confined to the apply loop; {@link #slow} is for any thread.
      */
@@ -296,6 +301,7 @@ public final class ReplicatedState implements StateMachine {
 
         private final LongSupplier nanoClock;
         private final long warnNanos;
+        private final OperationObserver observer;
         private final LongAdder slow = new LongAdder();
         private long startNanos;
 
@@ -304,13 +310,21 @@ public final class ReplicatedState implements StateMachine {
          *
          * @param warnNanos from which duration on a batch is slow (etcd's {@code --warning-apply-duration})
          */
-        public ApplyDurations(LongSupplier nanoClock, long warnNanos) {
+        public ApplyDurations(LongSupplier nanoClock, long warnNanos, OperationObserver observer) {
+            this.observer = observer;
             this.nanoClock = nanoClock;
             this.warnNanos = warnNanos;
         }
 
         void start() {
             startNanos = nanoClock.getAsLong();
+        }
+
+        void executed(Command command, Result<? extends MessageLite> result, long sinceNanos) {
+            observer.applied(OperationNames.of(command), result.isOk(), nanoClock.getAsLong() - sinceNanos);
+            if (result.isOk() && result.value() instanceof LeaseGrantResponse lease) {
+                observer.leaseGranted(lease.getTTL());
+            }
         }
 
         /** The batch is applied and answered. */

@@ -1,6 +1,7 @@
 package io.garboard.core.apply;
 
 import io.garboard.core.error.EtcdError;
+import io.garboard.core.metrics.OperationObserver;
 import io.garboard.core.mvcc.MvccStore;
 import io.garboard.core.storage.BufferedStorage;
 import io.garboard.spi.storage.StorageException;
@@ -25,9 +26,18 @@ final class ScheduledCompactions {
     private final int stepRows;
     private final long intervalNanos;
     private final List<Waiter> waiters = new ArrayList<>();
+    private final OperationObserver observer;
     private long nextStepNanos;
+    private boolean started;
+    private long startNanos;
 
-    ScheduledCompactions(MvccStore store, BufferedStorage storage, LongSupplier nanoClock, ApplyConfig config) {
+    ScheduledCompactions(
+            MvccStore store,
+            BufferedStorage storage,
+            LongSupplier nanoClock,
+            ApplyConfig config,
+            OperationObserver observer) {
+        this.observer = observer;
         this.store = store;
         this.storage = storage;
         this.nanoClock = nanoClock;
@@ -54,12 +64,31 @@ final class ScheduledCompactions {
             return untilStepNanos;
         }
         if (!store.isCompacting()) {
+            // A snapshot may have ended it.
+            started = false;
             return Long.MAX_VALUE;
         }
-        boolean more = store.compactStep(stepRows);
+        boolean more = timedStep();
         nextStepNanos = nanoClock.getAsLong() + intervalNanos;
         // Rows that are still being looked for in the background may be there after an interval, if there is one.
         return more || (intervalNanos > 0 && store.isCompacting()) ? intervalNanos : Long.MAX_VALUE;
+    }
+
+    private boolean timedStep() throws StorageException {
+        long beforeNanos = nanoClock.getAsLong();
+        if (!started) {
+            started = true;
+            startNanos = beforeNanos;
+        }
+        long finished = store.finishedCompactRevision();
+        boolean more = store.compactStep(stepRows);
+        long afterNanos = nanoClock.getAsLong();
+        observer.compactionStep(afterNanos - beforeNanos);
+        if (store.finishedCompactRevision() != finished) {
+            started = false;
+            observer.compacted(afterNanos - startNanos);
+        }
+        return more;
     }
 
     /** Those whose rows are gone; the answers come once that is committed. */

@@ -45,7 +45,7 @@ final class MemberServices {
                 node,
                 quota,
                 self,
-                environment.nanoClock(),
+                state.timer(),
                 command -> environment.commands().neededBy().applyAsInt(command)
                         <= state.members().commandFormat(),
                 state.authorization());

@@ -10,6 +10,7 @@ import io.garboard.core.auth.SimpleTokens;
 import io.garboard.core.encryption.EncryptionStore;
 import io.garboard.core.lease.Lessor;
 import io.garboard.core.membership.ClusterMembership;
+import io.garboard.core.metrics.OperationObserver;
 import io.garboard.core.mvcc.AnswerBudget;
 import io.garboard.core.mvcc.MvccStore;
 import io.garboard.core.mvcc.StoredIndex;
@@ -48,7 +49,8 @@ record MemberState(
         MvccStore store,
         AnswerBudget.Pool answers,
         WatchHub hub,
-        ApplyDurations applyDurations) {
+        ApplyDurations applyDurations,
+        RequestTimer timer) {
 
     private static final Logger LOG = LoggerFactory.getLogger(MemberState.class);
 
@@ -68,7 +70,7 @@ record MemberState(
                 new EngineCommitLoop(
                         environment.threads(), nanoClock, observers.engineCommit(), new EngineFaults(faults)));
         try {
-            return load(config, environment, engine, headers, storage, faults);
+            return load(config, environment, engine, headers, storage, observers.operations(), faults);
         } catch (StorageException | RuntimeException e) {
             try {
                 storage.close();
@@ -85,6 +87,7 @@ record MemberState(
             StateMachineStorage engine,
             Headers headers,
             BufferedStorage storage,
+            OperationObserver observer,
             FaultHandler faults)
             throws StorageException {
         LongSupplier nanoClock = environment.nanoClock();
@@ -115,7 +118,7 @@ record MemberState(
                 environment.random()::nextLong,
                 faults);
         ApplyDurations applyDurations =
-                new ApplyDurations(nanoClock, config.warnApply().toNanos());
+                new ApplyDurations(nanoClock, config.warnApply().toNanos(), observer);
         AnswerBudget.Pool answers = new AnswerBudget.Pool(config.answerBytes());
         return new MemberState(
                 headers,
@@ -130,7 +133,8 @@ record MemberState(
                 store,
                 answers,
                 hub,
-                applyDurations);
+                applyDurations,
+                new RequestTimer(nanoClock, observer));
     }
 
     /** Damage is to be found now, and not when a snapshot is to be sent: rows of the key table are all read in any case. */

@@ -11,6 +11,7 @@ import io.garboard.core.command.MembershipChange;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.membership.ClusterMember;
 import io.garboard.core.membership.CommandFormat;
+import io.garboard.core.metrics.OperationNames;
 import io.garboard.core.mvcc.Result;
 import io.garboard.core.node.Node;
 import io.garboard.core.node.Node.ReadIndexCallback;
@@ -38,6 +39,7 @@ final class Proposals {
     private final Quota quota;
     private final long memberId;
     private final LongSupplier nanoClock;
+    private final RequestTimer timer;
     private final Predicate<MessageLite> known;
     private final Authorization authorization;
     private final AtomicBoolean raisingAlarm = new AtomicBoolean();
@@ -49,12 +51,13 @@ final class Proposals {
             Node node,
             Quota quota,
             long memberId,
-            LongSupplier nanoClock,
+            RequestTimer timer,
             Predicate<MessageLite> known,
             Authorization authorization) {
         this.known = known;
         this.authorization = authorization;
-        this.nanoClock = nanoClock;
+        this.nanoClock = timer.nanoClock();
+        this.timer = timer;
         this.node = node;
         this.quota = quota;
         this.memberId = memberId;
@@ -83,7 +86,7 @@ final class Proposals {
     <T extends MessageLite> void proposeForNobody(
             RequestContext context, Command command, ResponseCallback<T> callback) {
         if (known.test(command)) {
-            node.propose(PendingCommand.of(context, command, callback));
+            node.propose(PendingCommand.of(context, command, timer.start(OperationNames.of(command), callback)));
         } else {
             callback.fail(EtcdError.NOT_CAPABLE);
         }

@@ -30,11 +30,13 @@ final class RaftKvService implements KvService {
     private final ReadThreads reads;
     private final MvccStore store;
     private final Headers headers;
+    private final RequestTimer timer;
     private final Authorization authorization;
 
     RaftKvService(Proposals proposals, ReadThreads reads, MemberState state) {
         this.proposals = proposals;
         this.reads = reads;
+        this.timer = state.timer();
         this.store = state.store();
         this.headers = state.headers();
         this.authorization = state.authorization();
@@ -42,11 +44,7 @@ final class RaftKvService implements KvService {
 
     @Override
     public void range(RequestContext context, RangeRequest request, ResponseCallback<RangeResponse> callback) {
-        if (request.getSerializable()) {
-            readRange(context, request, null, callback);
-        } else {
-            proposals.readIndex(callback, () -> readRange(context, request, null, callback));
-        }
+        startRange(context, request, null, callback);
     }
 
     @Override
@@ -55,6 +53,15 @@ final class RaftKvService implements KvService {
             RangeRequest request,
             AnswerBuffer buffer,
             ResponseCallback<RangeResponse> callback) {
+        startRange(context, request, buffer, callback);
+    }
+
+    private void startRange(
+            RequestContext context,
+            RangeRequest request,
+            @Nullable AnswerBuffer buffer,
+            ResponseCallback<RangeResponse> untimed) {
+        ResponseCallback<RangeResponse> callback = timer.start("Range", untimed);
         if (request.getSerializable()) {
             readRange(context, request, buffer, callback);
         } else {
@@ -84,8 +91,10 @@ final class RaftKvService implements KvService {
         reads.read(
                 context,
                 isLong,
-                budget -> authorization.read(
-                        context, rights -> rights.range(request), () -> store.range(request, headers, rows, budget)),
+                budget -> authorization.read(context, rights -> rights.range(request), () -> {
+                    long startNanos = timer.nanoClock().getAsLong();
+                    return timer.rangeRead(startNanos, store.range(request, headers, rows, budget));
+                }),
                 callback);
     }
 
@@ -147,10 +156,13 @@ final class RaftKvService implements KvService {
             if (proposals.accept(Quota.cost(request), callback)) {
                 proposals.propose(context, Command.newBuilder().setTxn(request).build(), callback);
             }
-        } else if (isSerializable(request)) {
-            readTxn(context, request, callback);
+            return;
+        }
+        ResponseCallback<TxnResponse> timed = timer.start("ReadonlyTxn", callback);
+        if (isSerializable(request)) {
+            readTxn(context, request, timed);
         } else {
-            proposals.readIndex(callback, () -> readTxn(context, request, callback));
+            proposals.readIndex(timed, () -> readTxn(context, request, timed));
         }
     }
 

@@ -176,6 +176,7 @@ public final class RaftMember implements Member, AutoCloseable {
                                 snapshots.sender(),
                                 leaderChanges,
                                 observers.walForce(),
+                                observers.walWrite(),
                                 faults),
                         config.walDirectory(),
                         LogBootstrap.options(config),

@@ -9,6 +9,7 @@ import io.garboard.core.storage.EngineScrub;
 import io.garboard.core.watch.WatchCounters;
 import io.garboard.spi.storage.StorageException;
 import io.garboard.spi.storage.StorageSize;
+import java.util.HashMap;
 import java.util.Map;
 
 /** Gathers what the parts count. */
@@ -86,6 +87,7 @@ final class RaftMemberMetrics implements MemberMetrics {
             case PENDING_EVENTS -> watch.pendingEvents();
             case DB_TOTAL_SIZE_BYTES -> size().allocatedBytes();
             case DB_IN_USE_BYTES -> size().inUseBytes();
+            case OPEN_READERS -> state.storage().openReaders();
             case WAL_WRITTEN_BYTES -> node.status().walBytesWritten();
             case LEASES_GRANTED -> leases.granted();
             case LEASES_REVOKED -> leases.revoked();
@@ -103,5 +105,13 @@ final class RaftMemberMetrics implements MemberMetrics {
     @Override
     public Map<String, Long> learnerPromotionsFailed() {
         return services.cluster().promotions().failed();
+    }
+
+    @Override
+    public Map<Long, Boolean> knownPeers() {
+        Map<Long, Boolean> known = new HashMap<>();
+        state.members().members().forEach(member -> known.put(member.id(), true));
+        state.members().removedIds().forEach(id -> known.put(id, false));
+        return known;
     }
 }

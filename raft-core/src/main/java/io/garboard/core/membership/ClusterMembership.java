@@ -184,6 +184,10 @@ public final class ClusterMembership {
         return removed.contains(id);
     }
 
+    public Set<Long> removedIds() {
+        return removed;
+    }
+
     /** {@code "3.7.0"}; empty until the first leader has set it. */
     public String clusterVersion() {
         return clusterVersion;

@@ -23,4 +23,5 @@ public record NodeEnvironment(
         SnapshotSender snapshotSender,
         Leadership.Listener leadershipListener,
         DurationObserver forceDurations,
+        DurationObserver writeDurations,
         FaultHandler faultHandler) {}

@@ -42,8 +42,12 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
         LogPosition applied = stateMachine.applied();
         LogPosition snapshot = stateMachine.snapshotAheadOfLog();
         WalIdentity identity = new WalIdentity(config.clusterId(), config.memberId());
-        WalEnvironment walEnvironment =
-                new WalEnvironment(environment.disk(), background, environment.random(), environment.forceDurations());
+        WalEnvironment walEnvironment = new WalEnvironment(
+                environment.disk(),
+                background,
+                environment.random(),
+                environment.forceDurations(),
+                environment.writeDurations());
         boolean exists = WriteAheadLog.exists(environment.disk(), directory);
         if (!exists && applied.index() > 0) {
             throw new IOException(

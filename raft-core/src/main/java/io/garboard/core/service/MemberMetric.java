@@ -46,6 +46,7 @@ public enum MemberMetric {
     PENDING_EVENTS(Type.GAUGE, "etcd_debugging_mvcc_pending_events_total", "Events waiting to be sent."),
     DB_TOTAL_SIZE_BYTES(Type.GAUGE, "etcd_mvcc_db_total_size_in_bytes", "Space allocated on disk."),
     DB_IN_USE_BYTES(Type.GAUGE, "etcd_mvcc_db_total_size_in_use_in_bytes", "Space in use on disk."),
+    OPEN_READERS(Type.GAUGE, "etcd_mvcc_db_open_read_transactions", "Readers that use the storage engine now."),
     WAL_WRITTEN_BYTES(Type.GAUGE, "etcd_disk_wal_write_bytes_total", "Bytes written to the log."),
     LEASES_GRANTED(Type.COUNTER, "etcd_debugging_lease_granted_total", "Leases granted."),
     LEASES_REVOKED(Type.COUNTER, "etcd_debugging_lease_revoked_total", "Leases revoked."),

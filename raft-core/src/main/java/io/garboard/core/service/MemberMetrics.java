@@ -14,4 +14,9 @@ public interface MemberMetrics {
 
     /** Promotions of learners that failed on this member as the leader, by etcd's reasons; only those that occurred. */
     Map<String, Long> learnerPromotionsFailed();
+
+    /** By id: true for the members, this one included, and false for those that were removed. */
+    default Map<Long, Boolean> knownPeers() {
+        return Map.of();
+    }
 }

@@ -235,6 +235,11 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
         return new RowReader(engineLock, pending.batches());
     }
 
+    /** How many readers use the engine now. Any thread. */
+    public long openReaders() {
+        return engineLock.users();
+    }
+
     /** Runs a task that reads for long, after those given before. Any thread; dropped once the storage is closed. */
     public void executeInBackground(Runnable task) {
         commits.submitBackground(task);

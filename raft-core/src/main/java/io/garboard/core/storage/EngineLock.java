@@ -143,9 +143,13 @@ final class EngineLock {
         }
     }
 
-    private boolean isInUse() {
+    long users() {
         long out = released.sum();
-        return out != acquired.sum();
+        return acquired.sum() - out;
+    }
+
+    private boolean isInUse() {
+        return users() != 0;
     }
 
     /** Another engine from now on. It is locked. */

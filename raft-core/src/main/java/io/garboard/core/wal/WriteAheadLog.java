@@ -1,5 +1,6 @@
 package io.garboard.core.wal;
 
+import io.garboard.core.metrics.DurationObserver;
 import io.garboard.core.raft.Entry;
 import io.garboard.core.raft.EntryType;
 import io.garboard.core.raft.HardState;
@@ -32,6 +33,7 @@ public final class WriteAheadLog implements LogReader, Closeable {
     private final RandomGenerator random;
     private final Closeable lock;
     private final InMemoryLog image;
+    private final DurationObserver writeDurations;
     private final SegmentChain segments;
     /** Where a frame is put together: outside the heap, so that it is copied once. */
     private ByteBuffer staging = ByteBuffer.allocateDirect(STAGING_BYTES);
@@ -41,6 +43,7 @@ public final class WriteAheadLog implements LogReader, Closeable {
 
     private WriteAheadLog(WalEnvironment environment, Path directory, WalIdentity identity, WalOptions options)
             throws IOException {
+        this.writeDurations = environment.writeDurations();
         Disk disk = environment.disk();
         disk.createDirectories(directory);
         this.identity = identity;
@@ -161,7 +164,9 @@ public final class WriteAheadLog implements LogReader, Closeable {
             throw new IOException("an earlier write to the log failed");
         }
         failed = true;
+        long beginNanos = System.nanoTime();
         write(entries, state);
+        writeDurations.observeNanos(System.nanoTime() - beginNanos);
         if (force) {
             segments.force(segments.last());
         }

@@ -15,6 +15,7 @@ import io.garboard.core.membership.ClusterMember;
 import io.garboard.core.membership.ClusterMembership;
 import io.garboard.core.membership.CommandFormat;
 import io.garboard.core.metrics.DurationObserver;
+import io.garboard.core.metrics.OperationObserver;
 import io.garboard.core.mvcc.AnswerBudget;
 import io.garboard.core.mvcc.KvHash;
 import io.garboard.core.mvcc.MvccStore;
@@ -172,7 +173,7 @@ final class StateFixture {
                 headers,
                 answers,
                 hub,
-                new ReplicatedState.ApplyDurations(threads::nanoTime, Long.MAX_VALUE),
+                new ReplicatedState.ApplyDurations(threads::nanoTime, Long.MAX_VALUE, OperationObserver.NONE),
                 ApplyConfig.DEFAULT,
                 threads::nanoTime,
                 incoming,

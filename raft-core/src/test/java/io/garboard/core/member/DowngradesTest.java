@@ -7,6 +7,7 @@ import io.garboard.core.apply.Quota;
 import io.garboard.core.auth.PlainPasswords;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.membership.ClusterMembership;
+import io.garboard.core.metrics.OperationObserver;
 import io.garboard.core.service.ResponseCallback;
 import io.garboard.etcd.rpc.DowngradeRequest;
 import io.garboard.etcd.rpc.DowngradeRequest.DowngradeAction;
@@ -23,7 +24,13 @@ class DowngradesTest {
     private final FakeNode node = new FakeNode();
     private final ClusterMembership members = new ClusterMembership(new NoRows(), 2);
     private final Downgrades downgrades = new Downgrades(
-            new Proposals(node, new Quota(1000, () -> 0), 1, () -> 0, entry -> true, PlainPasswords.off()),
+            new Proposals(
+                    node,
+                    new Quota(1000, () -> 0),
+                    1,
+                    new RequestTimer(() -> 0, OperationObserver.NONE),
+                    entry -> true,
+                    PlainPasswords.off()),
             members,
             ResponseHeader::getDefaultInstance);
     private final List<String> outcomes = new ArrayList<>();

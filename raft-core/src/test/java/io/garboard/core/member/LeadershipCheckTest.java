@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.garboard.core.apply.Quota;
 import io.garboard.core.auth.PlainPasswords;
 import io.garboard.core.error.EtcdError;
+import io.garboard.core.metrics.OperationObserver;
 import io.garboard.core.node.Leadership;
 import io.garboard.core.service.ResponseCallback;
 import java.util.ArrayList;
@@ -14,8 +15,13 @@ import org.junit.jupiter.api.Test;
 class LeadershipCheckTest {
 
     private final FakeNode node = new FakeNode();
-    private final LeadershipCheck sure = new LeadershipCheck(
-            new Proposals(node, new Quota(1000, () -> 0), 1, () -> 0, command -> true, PlainPasswords.off()));
+    private final LeadershipCheck sure = new LeadershipCheck(new Proposals(
+            node,
+            new Quota(1000, () -> 0),
+            1,
+            new RequestTimer(() -> 0, OperationObserver.NONE),
+            command -> true,
+            PlainPasswords.off()));
     private final List<String> outcomes = new ArrayList<>();
 
     private void ensure() {

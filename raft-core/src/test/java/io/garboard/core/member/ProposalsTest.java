@@ -8,6 +8,7 @@ import io.garboard.core.auth.PlainPasswords;
 import io.garboard.core.command.Command;
 import io.garboard.core.command.MembershipChange;
 import io.garboard.core.error.EtcdError;
+import io.garboard.core.metrics.OperationObserver;
 import io.garboard.core.service.ResponseCallback;
 import io.garboard.etcd.rpc.CompactionRequest;
 import java.util.ArrayList;
@@ -28,7 +29,7 @@ class ProposalsTest {
             node,
             new Quota(1000, () -> 0),
             1,
-            () -> 0,
+            new RequestTimer(() -> 0, OperationObserver.NONE),
             entry -> !entry.equals(UNKNOWN_CHANGE) && !entry.equals(UNKNOWN_COMMAND),
             PlainPasswords.off());
 

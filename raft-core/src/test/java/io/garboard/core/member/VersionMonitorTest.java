@@ -12,6 +12,7 @@ import io.garboard.core.command.Downgrade;
 import io.garboard.core.membership.ClusterMember;
 import io.garboard.core.membership.ClusterMembership;
 import io.garboard.core.membership.CommandFormat;
+import io.garboard.core.metrics.OperationObserver;
 import io.garboard.core.node.Proposal;
 import io.garboard.core.peer.PeerAddress;
 import io.garboard.core.peer.PeerCallback;
@@ -46,7 +47,7 @@ class VersionMonitorTest {
                 node,
                 new Quota(1000, () -> 0),
                 1,
-                () -> 0,
+                new RequestTimer(() -> 0, OperationObserver.NONE),
                 entry -> CommandFormat.CURRENT.neededBy().applyAsInt(entry) <= members.commandFormat(),
                 authorization);
         return new VersionMonitor(proposals, other, members, 1, FORMAT, 1000);

@@ -37,6 +37,7 @@ class ApplyLoopTest {
                         }
                     },
                     DurationObserver.NONE,
+                    DurationObserver.NONE,
                     (reason, cause) -> {
                         throw new AssertionError(reason, cause);
                     }),

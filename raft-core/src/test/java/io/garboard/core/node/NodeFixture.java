@@ -58,6 +58,7 @@ final class NodeFixture {
                     }
                 },
                 DurationObserver.NONE,
+                DurationObserver.NONE,
                 (reason, cause) -> fault.complete(reason));
     }
 

@@ -71,6 +71,7 @@ class RaftNodesTest {
                 (to, term, atLeast) -> sendSnapshot(id, to, term, atLeast),
                 leadership -> changed(),
                 DurationObserver.NONE,
+                DurationObserver.NONE,
                 (reason, cause) -> fault.complete(reason));
         states.put(id, state);
         nodes.put(

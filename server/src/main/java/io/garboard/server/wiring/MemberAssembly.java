@@ -172,7 +172,9 @@ public final class MemberAssembly implements ServerAssembly {
                     config.core().compaction(),
                     new MemberObservers(
                             metrics.durations().observer(Kind.WAL_FSYNC),
-                            metrics.durations().observer(Kind.BACKEND_COMMIT)),
+                                    metrics.durations().observer(Kind.WAL_WRITE),
+                            metrics.durations().observer(Kind.BACKEND_COMMIT),
+                                    metrics.durations().operations()),
                     faults);
         } catch (StorageException | IOException | IllegalArgumentException e) {
             throw new StartException(String.valueOf(e.getMessage()), e);
