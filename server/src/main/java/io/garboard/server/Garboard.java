@@ -18,6 +18,7 @@ import io.garboard.server.config.ServerConfig;
 import io.garboard.server.flags.FlagException;
 import io.garboard.server.launch.ExitCode;
 import io.garboard.server.launch.HaltingFaultHandler;
+import io.garboard.server.launch.NameResolution;
 import io.garboard.server.launch.ProxyProcess;
 import io.garboard.server.launch.ServerProcess;
 import io.garboard.server.launch.UnsafeMemoryAccess;
@@ -56,6 +57,7 @@ public final class Garboard {
     /** Runs until a signal ends the process, or exits with one of {@link ExitCode}. */
     public static void main(String[] arguments) throws InterruptedException {
         UnsafeMemoryAccess.allow();
+        NameResolution.useSystemResolver();
         int code = new Garboard(System.out, System.err).run(List.of(arguments), System.getenv());
         System.exit(code);
     }

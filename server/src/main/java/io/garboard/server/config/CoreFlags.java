@@ -45,6 +45,7 @@ public final class CoreFlags {
     private static final int SUGGESTED_MAX_REQUEST_BYTES = 10 << 20;
     private static final Pattern NUMBER = Pattern.compile("\\d{1,18}");
 
+    private final FeatureGates gates;
     private final FlagValues flags;
     private final ClusterSettings cluster;
     private final int snapshotCount;
@@ -57,6 +58,7 @@ public final class CoreFlags {
     private final AuthConfig auth;
 
     CoreFlags(FlagValues flags, FeatureGates gates, List<String> warnings) throws ConfigException {
+        this.gates = gates;
         this.flags = flags;
         checkTimes(flags.number("heartbeat-interval"), flags.number("election-timeout"));
         warnOfSizes(warnings);
@@ -229,5 +231,9 @@ public final class CoreFlags {
             }
         }
         return options;
+    }
+
+    public FeatureGates gates() {
+        return gates;
     }
 }

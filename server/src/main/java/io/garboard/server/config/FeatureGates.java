@@ -31,6 +31,10 @@ public record FeatureGates(Map<Gate, Boolean> enabled) {
             this.stage = stage;
             this.defaultEnabled = defaultEnabled;
         }
+
+        public String stage() {
+            return stage.name();
+        }
     }
 
     private enum Stage {

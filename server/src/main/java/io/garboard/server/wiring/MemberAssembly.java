@@ -19,6 +19,7 @@ import io.garboard.proxy.metrics.MetricsRegistry;
 import io.garboard.proxy.peer.HttpPeerNetwork;
 import io.garboard.proxy.peer.RemoteMembers;
 import io.garboard.proxy.transport.EventLoops;
+import io.garboard.server.config.FeatureGates.Gate;
 import io.garboard.server.config.ServerConfig;
 import io.garboard.server.launch.DataDirectory;
 import io.garboard.server.launch.ServerAssembly;
@@ -77,6 +78,10 @@ public final class MemberAssembly implements ServerAssembly {
         MemberStorage storage = openStorage(config, data, backend);
         awaitNetworkLibrary(storage);
         MetricsRegistry metrics = new MetricsRegistry();
+        for (Gate gate : Gate.values()) {
+            boolean enabled = config.core().gates().isEnabled(gate);
+            metrics.featureGate(gate.name(), gate.stage(), enabled);
+        }
         RaftMember member = startMember(config, data, storage, metrics, faults, removal);
         ProxyServer proxy = null;
         EncryptionWiring encryption = null;
