@@ -2,8 +2,6 @@ package io.garboard.server.config;
 
 import io.garboard.client.ListenUrl;
 import io.garboard.server.flags.FlagValues;
-import java.net.InetAddress;
-import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -145,27 +143,9 @@ public record InitialCluster(
     private static String difference(List<String> left, List<String> right, String prefix) {
         Set<String> only = new TreeSet<>(left);
         right.forEach(only::remove);
-        only.removeIf(url -> right.stream().anyMatch(other -> isSameAddress(url, other)));
+        only.removeIf(
+                url -> right.stream().anyMatch(other -> ListenUrl.parse(url).isSameAddress(ListenUrl.parse(other))));
         return only.stream().map(url -> prefix + url).collect(Collectors.joining(","));
-    }
-
-    /** As in etcd, URLs that are spelled differently are compared by what their hosts resolve to. */
-    private static boolean isSameAddress(String url, String other) {
-        ListenUrl a = ListenUrl.parse(url);
-        ListenUrl b = ListenUrl.parse(other);
-        if (a.scheme() != b.scheme()
-                || a.port() != b.port()
-                || a.scheme().isUnix()
-                || a.isHostMissing()
-                || b.isHostMissing()) {
-            return false;
-        }
-        try {
-            return a.host().equalsIgnoreCase(b.host())
-                    || InetAddress.getByName(a.host()).equals(InetAddress.getByName(b.host()));
-        } catch (UnknownHostException e) {
-            return false;
-        }
     }
 
     private static String text(Map<String, List<String>> members) {

@@ -1,6 +1,5 @@
 package io.garboard.server.wiring;
 
-import io.garboard.client.ListenUrl;
 import io.garboard.core.member.ClusterSettings;
 import io.garboard.core.membership.ClusterIdentity;
 import io.garboard.core.membership.ClusterMember;
@@ -18,9 +17,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -133,7 +129,7 @@ final class ClusterBootstrap {
         }
         ClusterMember self = null;
         for (ClusterMember member : remote.members()) {
-            String name = nameOf(member);
+            String name = cluster.nameOf(member.peerUrls());
             if (name == null) {
                 throw mismatch(
                         remote,
@@ -160,28 +156,6 @@ final class ClusterBootstrap {
                 .toList();
         return new StartException("error validating peerURLs: " + reason + " (the cluster has " + existing
                 + ", --initial-cluster names " + cluster.members().keySet() + ")");
-    }
-
-    /** Under which name {@code --initial-cluster} lists these addresses; null if it does not. */
-    private @Nullable String nameOf(ClusterMember member) {
-        for (Map.Entry<String, List<String>> entry : cluster.members().entrySet()) {
-            if (new TreeSet<>(entry.getValue()).equals(new TreeSet<>(member.peerUrls()))) {
-                return entry.getKey();
-            }
-        }
-        // As in etcd, "member add" and the flag may spell an address differently.
-        for (Map.Entry<String, List<String>> entry : cluster.members().entrySet()) {
-            if (covers(entry.getValue(), member.peerUrls()) && covers(member.peerUrls(), entry.getValue())) {
-                return entry.getKey();
-            }
-        }
-        return null;
-    }
-
-    private static boolean covers(List<String> urls, List<String> others) {
-        return others.stream()
-                .map(ListenUrl::parse)
-                .allMatch(other -> urls.stream().map(ListenUrl::parse).anyMatch(other::isSameAddress));
     }
 
     /** {@code --force-new-cluster} is for a member with a log alone. */
