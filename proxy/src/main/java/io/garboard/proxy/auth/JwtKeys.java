@@ -26,7 +26,6 @@ import java.security.interfaces.ECPrivateKey;
 import java.security.interfaces.ECPublicKey;
 import java.security.interfaces.EdECPublicKey;
 import java.security.interfaces.RSAPublicKey;
-import java.util.Arrays;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -38,7 +37,6 @@ import org.jspecify.annotations.Nullable;
  */
 record JwtKeys(@Nullable JWSSigner signer, JWSVerifier verifier) {
     private static final Pattern METHODS = Pattern.compile("(RS|PS|ES|HS)(256|384|512)|EdDSA");
-    private static final int HMAC_BLOCK_BYTES = 64;
 
     static JwtKeys read(JWSAlgorithm method, @Nullable Path publicKey, @Nullable Path privateKey)
             throws IOException, GeneralSecurityException {
@@ -72,9 +70,7 @@ record JwtKeys(@Nullable JWSSigner signer, JWSVerifier verifier) {
         if (secret.length == 0) {
             throw new GeneralSecurityException("priv-key is missing or empty");
         }
-        // etcd takes short secrets and the library does not. HMAC pads with zeros anyway.
-        byte[] padded = Arrays.copyOf(secret, Math.max(secret.length, HMAC_BLOCK_BYTES));
-        return new JwtKeys(new MACSigner(padded), new MACVerifier(padded));
+        return new JwtKeys(new MACSigner(secret), new MACVerifier(secret));
     }
 
     private static JwtKeys pair(@Nullable Path publicFile, @Nullable Path privateFile)

@@ -105,14 +105,14 @@ class JwtTokensTest {
     }
 
     @Test
-    void aTokenSignedWithAShortSecretIsValidFromItsNotBefore() throws Exception {
+    void aTokenIsValidFromItsNotBefore() throws Exception {
         Base64.Encoder url = Base64.getUrlEncoder().withoutPadding();
         String signed = url.encodeToString("{\"alg\":\"HS512\"}".getBytes(UTF_8)) + "."
                 + url.encodeToString("{\"username\":\"ann\",\"revision\":7,\"nbf\":1800000001}".getBytes(UTF_8));
         Mac mac = Mac.getInstance("HmacSHA512");
-        mac.init(new SecretKeySpec("short".getBytes(UTF_8), "HmacSHA512"));
+        mac.init(new SecretKeySpec("s".repeat(64).getBytes(UTF_8), "HmacSHA512"));
         String token = signed + "." + url.encodeToString(mac.doFinal(signed.getBytes(UTF_8)));
-        JwtTokens tokens = tokens("HS512", null, Files.writeString(directory.resolve("secret"), "short"));
+        JwtTokens tokens = tokens("HS512", null, Files.writeString(directory.resolve("secret"), "s".repeat(64)));
         assertThat(tokens.verify(token)).isNull();
         nowMillis += 1_000;
         assertThat(tokens.verify(token)).isEqualTo(ANN);
@@ -124,8 +124,8 @@ class JwtTokensTest {
         Path other = pem("other", "PRIVATE KEY", pair("ES256").getPrivate().getEncoded());
         assertThatThrownBy(() -> tokens("ES256", one, other)).hasMessageContaining("not the public key");
         assertThatThrownBy(() -> tokens("ES384", one, null)).hasMessageContaining("does not fit ES384");
-        Path secret = Files.writeString(directory.resolve("secret"), "");
-        assertThatThrownBy(() -> tokens("HS256", null, secret)).hasMessageContaining("empty");
+        Path secret = Files.writeString(directory.resolve("secret"), "short");
+        assertThatThrownBy(() -> tokens("HS256", null, secret)).hasMessageContaining("256");
         assertThatThrownBy(() -> tokens("none", null, secret)).hasMessageContaining("sign-method");
         assertThatThrownBy(() -> tokens("RS256", secret, null)).hasMessageContaining("PEM");
         assertThatThrownBy(() -> tokens("RS256", null, null)).hasMessageContaining("pub-key is missing");
