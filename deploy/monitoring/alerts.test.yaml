@@ -199,3 +199,29 @@ tests:
             exp_annotations:
               summary: 'Some revisions cannot be restored: the backup store was down for too long or lost files.'
               runbook: backup-restore.md#monitoring
+  - name: GarboardCertificateExpires
+    interval: 1m
+    input_series:
+      - {series: 'garboard_tls_expiry_timestamp_seconds{instance="m1",use="peer",file="ca"}', values: '1209900x15'}
+    alert_rule_test:
+      - {alertname: GarboardCertificateExpires, eval_time: 0m, exp_alerts: []}
+      - alertname: GarboardCertificateExpires
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: m1, use: peer, file: ca}
+            exp_annotations:
+              summary: 'The peer ca of m1 expires within 14 days.'
+              runbook: tls-and-auth.md#a-certificate-expires
+  - name: GarboardTlsReloadFailed
+    interval: 1m
+    input_series:
+      - {series: 'garboard_tls_reload_failed{instance="m1",use="client"}', values: '1x15'}
+    alert_rule_test:
+      - {alertname: GarboardTlsReloadFailed, eval_time: 1m, exp_alerts: []}
+      - alertname: GarboardTlsReloadFailed
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: m1, use: client}
+            exp_annotations:
+              summary: 'm1 cannot use its changed client TLS files, and would fail to restart.'
+              runbook: tls-and-auth.md#a-reload-fails

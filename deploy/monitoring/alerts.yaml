@@ -104,3 +104,16 @@ groups:
         annotations:
           summary: 'Some revisions cannot be restored: the backup store was down for too long or lost files.'
           runbook: backup-restore.md#monitoring
+      - alert: GarboardCertificateExpires
+        expr: garboard_tls_expiry_timestamp_seconds - time() < 14 * 24 * 60 * 60
+        labels: {severity: warning}
+        annotations:
+          summary: 'The {{ $labels.use }} {{ $labels.file }} of {{ $labels.instance }} expires within 14 days.'
+          runbook: tls-and-auth.md#a-certificate-expires
+      - alert: GarboardTlsReloadFailed
+        expr: garboard_tls_reload_failed == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} cannot use its changed {{ $labels.use }} TLS files, and would fail to restart.'
+          runbook: tls-and-auth.md#a-reload-fails

@@ -22,6 +22,7 @@ import io.garboard.proxy.metrics.MetricsRegistry;
 import io.garboard.proxy.tls.ReloadingTls;
 import io.garboard.proxy.transport.EventLoops;
 import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;
@@ -49,6 +50,7 @@ public final class ProxyServer {
     private final ScheduledExecutorService timer;
     private final LeaderMonitor leaderMonitor;
     private final Listeners listeners;
+    private final MeterRegistry meters;
     private @Nullable ScheduledFuture<?> leaderCheck;
     private boolean metricsStarted;
 
@@ -101,6 +103,7 @@ public final class ProxyServer {
                 encryption == null || keyring == null ? null : encryption::trouble);
         this.timer = Executors.newSingleThreadScheduledExecutor(ProxyServer::daemon);
         this.leaderMonitor = new LeaderMonitor(member, calls::leaderLost);
+        this.meters = metrics.meters();
         this.listeners = new Listeners(config, loops, grpc, config.jsonGateway() ? gateway : null, http, pages, timer);
         Gauge.builder("garboard_certificate_expiry_timestamp_seconds", listeners, Listeners::certificateExpirySeconds)
                 .description("When the certificate that clients see expires; 0 if there is none.")
@@ -115,6 +118,10 @@ public final class ProxyServer {
      */
     public void startMetrics() throws IOException {
         listeners.openMetrics();
+        ReloadingTls tls = listeners.tls();
+        if (tls != null) {
+            tls.register(meters, "client");
+        }
         metricsStarted = true;
     }
 

@@ -20,16 +20,17 @@ public final class WarmUp {
 
     private static final Logger log = LoggerFactory.getLogger(WarmUp.class);
 
-    private final Thread thread = new Thread(WarmUp::load, "warm-up");
+    private final Thread thread;
 
-    private WarmUp() {
+    private WarmUp(boolean tls) {
+        thread = new Thread(() -> load(tls), "warm-up");
         thread.setDaemon(true);
     }
 
     /** Begins, on a thread of its own that leaves nothing behind but loaded classes. */
     public static WarmUp start(boolean tls) {
         TlsEngine.initialize();
-        WarmUp warmUp = new WarmUp();
+        WarmUp warmUp = new WarmUp(tls);
         warmUp.thread.start();
         return warmUp;
     }
@@ -44,7 +45,10 @@ public final class WarmUp {
         }
     }
 
-    private static void load() {
+    private static void load(boolean tls) {
+        if (tls) {
+            TlsEngine.preload();
+        }
         Server.builder()
                 .http(0)
                 .service("/", (context, request) -> HttpResponse.of(200))

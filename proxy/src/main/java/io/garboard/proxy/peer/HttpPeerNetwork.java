@@ -58,6 +58,9 @@ public final class HttpPeerNetwork implements PeerNetwork {
     public HttpPeerNetwork(PeerConfig config, MeterRegistry meters) throws IOException {
         this.config = config;
         this.tls = config.tls() == null ? null : new PeerTls(config.tls());
+        if (tls != null) {
+            tls.register(meters);
+        }
         this.metrics = new PeerMetrics(meters, config.memberId());
         this.clients = new PeerClients(config.timing(), tls);
         AtomicInteger count = new AtomicInteger();

@@ -9,11 +9,15 @@ import io.netty.handler.ssl.SupportedCipherSuiteFilter;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import io.netty.util.concurrent.Future;
 import java.io.IOException;
+import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Properties;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
+import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +42,19 @@ public final class TlsEngine {
         // Go sends a certificate file whole, and accepts this much.
         properties.putIfAbsent("jdk.tls.maxHandshakeMessageSize", "262144");
         properties.putIfAbsent("jdk.tls.maxCertificateChainLength", "256");
+    }
+
+    /** Loads the classes of a handshake ahead of the first one. */
+    public static void preload() {
+        try {
+            SSLContext context = SSLContext.getInstance("TLS");
+            context.init(null, new TrustManager[0], null);
+            SSLEngine engine = context.createSSLEngine();
+            engine.setUseClientMode(true);
+            engine.beginHandshake();
+        } catch (GeneralSecurityException | SSLException e) {
+            // Reported when the certificates are loaded.
+        }
     }
 
     static SslContextBuilder server(SslContextBuilder context, TlsConfig config, @Nullable TlsKeyPair pair) {

@@ -164,7 +164,7 @@ final class MemberConnection {
         ClientTlsFiles files() {
             TlsConfig config = TlsConfig.ofClient(
                     cert == null ? TlsConfig.NO_FILE : cert, key == null ? TlsConfig.NO_FILE : key, cacert);
-            return new ClientTlsFiles(config);
+            return new ClientTlsFiles(config, !skipVerify);
         }
     }
 

@@ -64,7 +64,8 @@ final class TlsFlags {
     /** Null if there is no certificate to show. */
     @Nullable
     TlsConfig clients() throws ConfigException {
-        AllowedNames allowed = new AllowedNames(List.of(), flags.strings("client-cert-allowed-hostname"));
+        AllowedNames allowed = new AllowedNames(
+                flags.strings("client-cert-allowed-cn"), flags.strings("client-cert-allowed-hostname"));
         TlsConfig certificate =
                 certificate(Side.CLIENT, "listen-client-urls", "listen-client-http-urls", "advertise-client-urls");
         TlsConfig tls = config(Side.CLIENT, certificate, allowed);
@@ -179,6 +180,12 @@ final class TlsFlags {
     }
 
     private void warnOfPlainListeners(Side side, TlsConfig tls, String urlFlag) {
+        for (String rule : List.of("-cert-allowed-cn", "-cert-allowed-hostname")) {
+            if (!flags.strings(side.label + rule).isEmpty() && !tls.demandsClientCertificate()) {
+                warnings.add(
+                        "--" + side.label + rule + " keeps no caller out without --" + side.flag("trusted-ca-file"));
+            }
+        }
         String files = side == Side.CLIENT ? "key and cert files" : "peer key and cert files";
         for (ListenUrl url : flags.urls(urlFlag)) {
             if (!url.scheme().isTls() && tls.hasCertificate()) {

@@ -158,7 +158,7 @@ class CommandsTest {
         backup list --backup-config DIR/junk                        | junk
         keyring trim-local --file DIR/none                          | none
         space --cacert DIR/none                                     | none
-        space --cacert DIR/junk                                     | garboard:
+        space --cacert DIR/junk                                     | junk
         space --insecure-transport=false                            | https://127.0.0.1:1
         --insecure-transport space                                  | http://127.0.0.1:1
         space --endpoints unix://DIR/none --endpoints 127.0.0.1:1   | no such socket

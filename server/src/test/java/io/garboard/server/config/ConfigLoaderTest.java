@@ -229,8 +229,6 @@ class ConfigLoaderTest {
                 "--backend-option=x|--backend-option \"x\" is not of the form key=value",
                 "--backend-batch-limit=-1|--backend-batch-limit must be from 0 to 2147483647 (set to -1)",
                 "--max-request-bytes=0|--max-request-bytes must be from 1 to 2146435071 (set to 0)",
-                "--client-cert-allowed-hostname=a,b"
-                        + "|--client-cert-allowed-hostname: this version checks one name, not [a, b]",
                 "--cert-file=a --key-file=b --client-cert-auth --listen-metrics-urls=https://127.0.0.1:1"
                         + "|--client-cert-auth needs --trusted-ca-file: ",
                 "--auto-tls --client-cert-auth --listen-client-urls=https://127.0.0.1:1"

@@ -86,6 +86,8 @@ class AlertsTest {
                         ServerKind.GARBOARD_LMDB,
                         2,
                         encryption.flag(),
+                        "--auto-tls",
+                        "--peer-auto-tls",
                         "--backup-config=" + backup,
                         "--quota-backend-bytes=" + (32 << 20),
                         "--warning-apply-duration=100us");
