@@ -23,6 +23,8 @@ import org.jspecify.annotations.Nullable;
  * DATA-DIR/member/storage/               CURRENT
  * DATA-DIR/member/snap/engine.next/      NEXT
  * DATA-DIR/member/snap/engine.previous/  PREVIOUS
+ * DATA-DIR/member/snap/engine.converted/ CONVERTED
+ * DATA-DIR/member/snap/engine.replaced/  REPLACED
  * </pre>
  */
 public final class EngineDirectories implements EngineSlots {
@@ -56,6 +58,8 @@ public final class EngineDirectories implements EngineSlots {
             case CURRENT -> current;
             case NEXT -> snapshots.resolve("engine.next");
             case PREVIOUS -> snapshots.resolve("engine.previous");
+            case CONVERTED -> snapshots.resolve("engine.converted");
+            case REPLACED -> snapshots.resolve("engine.replaced");
         };
     }
 

@@ -17,7 +17,11 @@ public interface EngineSlots {
         /** An engine that is being built from a snapshot, or is ready. */
         NEXT,
         /** The engine that was in use before, until it is deleted. */
-        PREVIOUS
+        PREVIOUS,
+        /** A copy in another backend, being made by {@link EngineConversion}. */
+        CONVERTED,
+        /** The engine that such a copy replaces, until it is deleted. */
+        REPLACED
     }
 
     /** Opens the engine in a slot; makes an empty one if there is none. */
