@@ -1,6 +1,7 @@
 package io.garboard.core.backup;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
 import io.garboard.bolt.BoltFile;
@@ -8,6 +9,8 @@ import io.garboard.bolt.BoltWriter;
 import io.garboard.core.command.BackupLineage;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.encryption.EncryptionStore;
+import io.garboard.core.membership.ClusterMember;
+import io.garboard.core.membership.ClusterMemberJson;
 import io.garboard.core.mvcc.KeyValueRow;
 import io.garboard.core.mvcc.Revision;
 import io.garboard.core.storage.Tables;
@@ -29,6 +32,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongConsumer;
+import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
 
 /**
@@ -171,6 +175,14 @@ public final class SavedState implements Closeable {
     /** The state of encryption that the rows belong to; empty if an etcd has saved them, or nothing is encrypted. */
     public EncryptionState encryption() throws IOException {
         return EncryptionState.parseFrom(meta(EncryptionStore.ROW_KEY));
+    }
+
+    /** The members of the cluster that it was saved from. */
+    public List<ClusterMember> members() throws IOException {
+        return ClusterMemberJson.decodeList(rows(Tables.MEMBERS).values().stream()
+                .map(ByteString::toStringUtf8)
+                .collect(Collectors.joining(",", "[", "]"))
+                .getBytes(UTF_8));
     }
 
     /** The backups that the state descends from. */

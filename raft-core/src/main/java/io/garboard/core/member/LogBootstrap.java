@@ -8,6 +8,7 @@ import io.garboard.core.storage.AppliedPosition;
 import io.garboard.core.wal.WalEnvironment;
 import io.garboard.core.wal.WalIdentity;
 import io.garboard.core.wal.WalOptions;
+import io.garboard.core.wal.WriteAheadLog;
 import io.garboard.spi.storage.StateMachineStorage;
 import io.garboard.spi.storage.StorageException;
 import io.garboard.spi.storage.WriteBatch;
@@ -58,6 +59,23 @@ public final class LogBootstrap {
                 identity,
                 WalOptions.DEFAULT.withSmallSegments(),
                 founding(founders));
+    }
+
+    /** The last index in a stopped member's WAL, or the last that it acknowledged and has lost. */
+    public static long lastIndex(Path directory) throws IOException {
+        MemberEnvironment environment = MemberEnvironment.system();
+        WalIdentity identity = WriteAheadLog.identity(environment.disk(), directory);
+        if (identity == null) {
+            throw new IOException(
+                    "there is no WAL in " + directory + ": if the member ran with --wal-dir, copy its files here");
+        }
+        try (WriteAheadLog log = WriteAheadLog.open(
+                new WalEnvironment(environment.disk(), environment.random()),
+                directory,
+                identity,
+                WalOptions.DEFAULT.withSmallSegments())) {
+            return Math.max(log.lastIndex(), log.hardState().missing().index());
+        }
     }
 
     /** Lets a state that comes from elsewhere say where the log that {@link #create} makes begins. */

@@ -1,0 +1,52 @@
+package io.garboard.core.backup;
+
+import io.garboard.bolt.BoltWriter;
+import io.garboard.core.storage.AppliedPosition;
+import io.garboard.spi.storage.ReadView;
+import io.garboard.spi.storage.StorageException;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.channels.Channels;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/** Saves the engine of a member that is not running as a snapshot file. */
+public final class StoppedMember {
+    private static final int PIECE_BYTES = 1 << 20;
+
+    private StoppedMember() {}
+
+    /**
+     * Writes the file, without an fsync.
+     *
+     * @param lastIndex of the member's WAL
+     * @throws IOException if the engine lacks entries of the WAL, which may have been acknowledged
+     */
+    public static void save(ReadView view, long lastIndex, Path file) throws IOException, StorageException {
+        long applied = AppliedPosition.of(view).index();
+        if (applied < lastIndex) {
+            throw new IOException("the member has applied " + applied + " of the " + lastIndex
+                    + " entries in its WAL: start it once more"
+                    + " (with --force-new-cluster if its quorum is lost for good), and stop it with SIGTERM");
+        }
+        long pages = copy(view, BoltWriter.measure());
+        try (OutputStream out = Files.newOutputStream(file)) {
+            var channel = Channels.newChannel(out);
+            PagePieces pieces = new PagePieces(PIECE_BYTES, piece -> {
+                while (piece.hasRemaining()) {
+                    channel.write(piece);
+                }
+            });
+            var unused = copy(view, BoltWriter.write(pieces, pages));
+            out.write(pieces.finish());
+        }
+    }
+
+    private static long copy(ReadView view, BoltWriter writer) throws IOException, StorageException {
+        StateCopy rows = new StateCopy(view, writer, 0);
+        while (rows.copy(Integer.MAX_VALUE)) {
+            // To the last row.
+        }
+        return writer.finish();
+    }
+}
