@@ -1,0 +1,65 @@
+package io.garboard.proxy;
+
+import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.server.Server;
+import com.linecorp.armeria.server.ServerBuilder;
+import io.garboard.proxy.http.HttpAnswers;
+import io.garboard.proxy.tls.ReloadingTls;
+import io.garboard.proxy.transport.EventLoops;
+import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
+import java.io.IOException;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
+
+/** Holds the metrics URLs during long work before the member starts: alive, and not ready. */
+public final class StartupProbes implements AutoCloseable {
+    private static final int MAX_CONNECTIONS = 64;
+
+    private final EventLoops loop = new EventLoops(1, "garboard-startup");
+    private @Nullable Server server;
+
+    /** @param activity the reason that readiness probes are given */
+    public StartupProbes(ProxyConfig config, String activity) throws IOException {
+        if (config.metricsUrls().isEmpty()) {
+            return;
+        }
+        ServerBuilder builder = Server.builder()
+                .workerGroup(loop.group(), false)
+                .bossGroupFactory(EventLoops::acceptor)
+                .meterRegistry(new CompositeMeterRegistry())
+                .maxNumConnections(MAX_CONNECTIONS)
+                .connectionDrainDurationMicros(0)
+                .disableServerHeader()
+                .serviceUnder("/", (ctx, request) -> {
+                    if (ctx.path().startsWith("/livez")) {
+                        return HttpResponse.of("ok\n");
+                    }
+                    // kubeadm's liveness probe before /livez.
+                    if (ctx.path().equals("/health") && "true".equals(ctx.queryParam("serializable"))) {
+                        return HttpResponse.of("{\"health\":\"true\",\"reason\":\"\"}");
+                    }
+                    return HttpAnswers.error(HttpStatus.SERVICE_UNAVAILABLE, activity);
+                });
+        if (config.tls() != null
+                && config.metricsUrls().stream().anyMatch(url -> url.scheme().isTls())) {
+            new ReloadingTls(config.tls()).configure(builder);
+        }
+        ListenerPorts.add(config.metricsUrls(), builder);
+        server = builder.build();
+        try {
+            server.start().join();
+        } catch (CompletionException e) {
+            close();
+            throw new IOException("cannot listen on " + config.metricsUrls() + ": " + e.getCause(), e.getCause());
+        }
+    }
+
+    @Override
+    public void close() {
+        if (server != null) {
+            server.stop().join();
+        }
+        var unused = loop.close();
+    }
+}
