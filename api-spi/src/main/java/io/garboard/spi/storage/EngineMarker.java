@@ -56,8 +56,7 @@ public final class EngineMarker {
 
     private static String belongsToAnother(Path directory, String owner, String asked) {
         return "storage directory " + directory + " was written by backend '" + owner + "', not '" + asked
-                + "': start with --backend " + owner + ", or let a member with --backend " + asked
-                + " and an empty data directory take the state over";
+                + "': start with --backend " + owner + ", or convert it with garboard server --backend " + asked;
     }
 
     private static void refuseUnmarked(Path directory, String engineName) throws IOException, StorageException {

@@ -44,6 +44,8 @@ public final class RemoteMembers implements PeerDirectory {
                 for (PeerEndpoint peer : resolve(url, timeoutMillisEach, failures)) {
                     try {
                         return askOne(peer, factory, timeoutMillisEach);
+                    } catch (EtcdPeerException e) {
+                        throw e;
                     } catch (IOException | IllegalArgumentException | CompletionException e) {
                         failures.add(url + ": " + ConnectionFailures.text(e));
                     }
@@ -69,6 +71,14 @@ public final class RemoteMembers implements PeerDirectory {
         }
     }
 
+    /** The peer is an etcd. */
+    public static final class EtcdPeerException extends IOException {
+        EtcdPeerException() {
+            super("the other members run etcd, and etcd and Garboard members cannot mix. Move the cluster with"
+                    + " garboard migrate --from ETCD-CLIENT-URL --save FILE (see migration.md)");
+        }
+    }
+
     private static RemoteCluster askOne(PeerEndpoint peer, ClientFactory factory, long timeoutMillis)
             throws IOException {
         AggregatedHttpResponse response = PeerClients.client(peer, factory)
@@ -80,6 +90,10 @@ public final class RemoteMembers implements PeerDirectory {
                                 .build())
                 .aggregate()
                 .join();
+        // etcd's peer port takes all HTTP/2 for gRPC.
+        if (response.status().equals(HttpStatus.UNSUPPORTED_MEDIA_TYPE)) {
+            throw new EtcdPeerException();
+        }
         String clusterId = response.headers().get(PeerProtocol.CLUSTER_ID);
         if (!response.status().equals(HttpStatus.OK) || clusterId == null) {
             throw new IOException(

@@ -16,6 +16,7 @@ import io.garboard.backup.TimelineLink;
 import io.garboard.client.MemberClient;
 import io.garboard.proxy.api.BackupRequests;
 import io.garboard.server.config.ConfigException;
+import io.garboard.server.logging.ErrorText;
 import io.garboard.server.plugin.OtherProviders;
 import io.garboard.server.wiring.BackupRestoration;
 import io.garboard.spi.backup.BackupStore;

@@ -2,6 +2,7 @@ package io.garboard.server.command;
 
 import io.garboard.server.launch.ExitCode;
 import io.garboard.server.launch.Version;
+import io.garboard.server.logging.ErrorText;
 import io.garboard.server.logging.Printable;
 import java.io.IOException;
 import java.io.PrintStream;

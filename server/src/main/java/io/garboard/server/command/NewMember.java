@@ -6,14 +6,20 @@ import io.garboard.server.config.ServerConfig;
 import io.garboard.server.flags.FlagException;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
 
 /** What the new member is to be; each is a flag of the server, which knows its default. */
 final class NewMember {
+    @Spec(Spec.Target.MIXEE)
+    @SuppressWarnings("NullAway.Init") // picocli sets it
+    private CommandSpec spec;
 
     @Option(names = "--data-dir", paramLabel = "DIR", required = true, description = "The data directory to create.")
     String dataDir = "";
@@ -73,10 +79,22 @@ final class NewMember {
     /** As the member's first start would have it. */
     ServerConfig config() throws IOException {
         try {
-            return ConfigLoader.validate(ConfigLoader.parse(flags(), Map.of()));
+            return ConfigLoader.validate(ConfigLoader.parse(flags(), backendVariables()));
         } catch (FlagException | ConfigException e) {
             throw new IOException(e.getMessage(), e);
         }
+    }
+
+    /** The server's variables for its backend. A flag overrides its variable, and --backend the options as well. */
+    private Map<String, String> backendVariables() {
+        Map<String, String> variables = new HashMap<>(((Commands) spec.root().userObject()).environment);
+        variables.keySet().removeIf(name -> switch (name) {
+            case "GARBOARD_BACKEND" -> !backend.isEmpty();
+            case "GARBOARD_BACKEND_OPTION" -> !backend.isEmpty() || !backendOptions.isEmpty();
+            case "GARBOARD_PLUGIN_DIR" -> !pluginDir.isEmpty();
+            default -> true;
+        });
+        return variables;
     }
 
     private List<String> flags() {

@@ -103,6 +103,7 @@ public final class ConfigLoader {
                     dataDir,
                     flags.path("wal-dir"),
                     flags.string("backend"),
+                    flags.isExplicit("backend"),
                     flags.path("plugin-dir"),
                     new CoreFlags(flags, gates, warnings),
                     new ProxyFlags(flags, parsed.shownArguments(), dataDir, warnings),

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param dataDir where everything is kept; need not exist yet
  * @param walDir where the log is kept if not in the data directory
  * @param backend the name of the storage engine's provider
+ * @param backendNamed whether the operator chose it; otherwise existing data keeps its backend
  * @param pluginDir where further providers are looked for
  * @param initialCorruptCheck whether the data is compared with the other members' before clients are served
  * @param encryptionConfig the file that says what is encrypted and how; null for none
@@ -20,6 +21,7 @@ public record ServerConfig(
         Path dataDir,
         @Nullable Path walDir,
         String backend,
+        boolean backendNamed,
         @Nullable Path pluginDir,
         CoreFlags core,
         ProxyFlags proxy,

@@ -152,7 +152,11 @@ public final class ServerFlags {
 
     private void garboard() {
         section = Section.GARBOARD;
-        flag("backend", STRING, "lmdb", "Storage backend: a built-in one or a plug-in.");
+        flag(
+                "backend",
+                STRING,
+                "lmdb",
+                "Storage backend: a built-in one or a plug-in. Naming another converts existing data; without this flag, existing data keeps its backend.");
         flag(
                 "backend-option",
                 REPEATED,

@@ -165,13 +165,19 @@ public final class DataDirectory implements AutoCloseable {
      * @throws IOException if there is anything in its place
      */
     public static Unfinished prepare(Path root, @Nullable Path walDir) throws IOException {
-        Path made = root.resolve("member.unfinished");
+
         if (Files.exists(root.resolve("member"))) {
             throw new IOException("data-dir \"" + root + "\" not empty or could not be read");
         }
         if (walDir != null && !isEmpty(walDir)) {
             throw new IOException("wal-dir \"" + walDir + "\" not empty or could not be read");
         }
+        return prepareBeside(root, walDir);
+    }
+
+    /** The same beside an existing member, which must be moved away before {@link Unfinished#finish}. */
+    public static Unfinished prepareBeside(Path root, @Nullable Path walDir) throws IOException {
+        Path made = root.resolve("member.unfinished");
         deleteAll(made);
         Path wal = walDir == null ? made.resolve("wal") : walDir;
         for (Path directory : List.of(root, made, wal, made.resolve("storage"), made.resolve("snap"))) {
@@ -186,7 +192,7 @@ public final class DataDirectory implements AutoCloseable {
             return !Files.exists(directory);
         }
         try (Stream<Path> files = Files.list(directory)) {
-            return files.findAny().isEmpty();
+            return files.allMatch(file -> file.endsWith("lost+found"));
         }
     }
 
@@ -200,10 +206,16 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
+    /** Whether Garboard has written here, whatever else has. */
+    public static boolean isGarboards(Path root) {
+        Path member = root.resolve("member");
+        return Files.exists(member.resolve("LOCK")) || Files.exists(member.resolve("storage"));
+    }
+
     private static void refuseEtcd(Path root, Path member) throws StartException {
-        if (Files.exists(member.resolve("snap").resolve("db"))) {
-            throw new StartException("data directory " + root
-                    + " was written by etcd, whose files are not opened in place: give an empty --data-dir");
+        if (Files.exists(member.resolve("snap").resolve("db")) && !isGarboards(root)) {
+            throw new StartException(
+                    "data directory " + root + " was written by etcd: start garboard server on it to import it");
         }
     }
 

@@ -4,6 +4,7 @@ import io.garboard.server.config.ConfigException;
 import io.garboard.server.config.LoggingConfig;
 import io.garboard.server.launch.ServerAssembly.RunningServer;
 import io.garboard.server.launch.ServerProcess.Rehearsal;
+import io.garboard.server.logging.ErrorText;
 import io.garboard.server.logging.LoggingSetup;
 import java.io.IOException;
 import org.slf4j.Logger;
@@ -49,7 +50,7 @@ record ProcessLife(LoggingConfig logging, Start start) {
     }
 
     private static int failed(Exception e) {
-        log.atError().addKeyValue("error", e.getMessage()).log("cannot start");
+        log.atError().addKeyValue("error", ErrorText.of(e)).log("cannot start");
         log.debug("cannot start", e);
         LoggingSetup.stop();
         return ExitCode.START_FAILED;

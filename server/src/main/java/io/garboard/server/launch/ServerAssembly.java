@@ -2,7 +2,9 @@ package io.garboard.server.launch;
 
 import io.garboard.core.member.RemovalListener;
 import io.garboard.core.node.FaultHandler;
+import io.garboard.server.config.ConfigException;
 import io.garboard.server.config.ServerConfig;
+import io.garboard.server.plugin.BackendCatalog;
 import io.garboard.spi.storage.StateMachineStorageProvider;
 import java.util.List;
 
@@ -24,6 +26,16 @@ public interface ServerAssembly {
             FaultHandler faults,
             RemovalListener removal)
             throws StartException, InterruptedException;
+
+    /** A data directory, locked for this process, and the backend to open it with. */
+    record Prepared(DataDirectory data, StateMachineStorageProvider backend) {}
+
+    /** Makes the data directory ready for {@link #start}. */
+    default Prepared prepare(ServerConfig config) throws StartException, ConfigException, InterruptedException {
+        StateMachineStorageProvider backend =
+                BackendCatalog.load(config.pluginDir()).find(config.backend());
+        return new Prepared(DataDirectory.open(config.dataDir(), config.walDir()), backend);
+    }
 
     /** A server that serves. */
     interface RunningServer extends AutoCloseable {

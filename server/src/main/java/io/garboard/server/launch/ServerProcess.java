@@ -4,7 +4,6 @@ import io.garboard.core.node.FaultHandler;
 import io.garboard.server.config.ConfigException;
 import io.garboard.server.config.ServerConfig;
 import io.garboard.server.launch.ServerAssembly.RunningServer;
-import io.garboard.server.plugin.BackendCatalog;
 import io.garboard.spi.storage.StateMachineStorageProvider;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -60,9 +59,9 @@ public final class ServerProcess {
 
     private RunningServer start(Shutdown shutdown) throws StartException, ConfigException, InterruptedException {
         config.warnings().forEach(log::warn);
-        StateMachineStorageProvider backend =
-                BackendCatalog.load(config.pluginDir()).find(config.backend());
-        DataDirectory data = DataDirectory.open(config.dataDir(), config.walDir());
+        ServerAssembly.Prepared prepared = assembly.prepare(config);
+        StateMachineStorageProvider backend = prepared.backend();
+        DataDirectory data = prepared.data();
         try {
             log.atInfo()
                     .addKeyValue("name", config.core().name())

@@ -1,6 +1,5 @@
-package io.garboard.server.command;
+package io.garboard.server.logging;
 
-import io.garboard.server.logging.Printable;
 import java.io.EOFException;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.AccessDeniedException;

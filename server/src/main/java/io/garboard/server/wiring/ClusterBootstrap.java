@@ -8,6 +8,7 @@ import io.garboard.core.peer.PeerDirectory.RemoteCluster;
 import io.garboard.core.wal.FileDisk;
 import io.garboard.core.wal.WalIdentity;
 import io.garboard.core.wal.WriteAheadLog;
+import io.garboard.proxy.peer.RemoteMembers;
 import io.garboard.server.config.ConfigException;
 import io.garboard.server.config.InitialCluster;
 import io.garboard.server.config.ServerConfig;
@@ -102,6 +103,10 @@ final class ClusterBootstrap {
         RemoteCluster remote;
         try {
             remote = directory.ask(others, LOOK_MILLIS);
+        } catch (RemoteMembers.EtcdPeerException e) {
+            // They may be about to be replaced too.
+            LOG.warn("{}", e.getMessage());
+            return;
         } catch (IOException e) {
             LOG.debug("no other member runs yet", e);
             return;

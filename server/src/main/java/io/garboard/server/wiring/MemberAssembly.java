@@ -19,6 +19,7 @@ import io.garboard.proxy.metrics.MetricsRegistry;
 import io.garboard.proxy.peer.HttpPeerNetwork;
 import io.garboard.proxy.peer.RemoteMembers;
 import io.garboard.proxy.transport.EventLoops;
+import io.garboard.server.config.ConfigException;
 import io.garboard.server.config.FeatureGates.Gate;
 import io.garboard.server.config.ServerConfig;
 import io.garboard.server.launch.DataDirectory;
@@ -61,6 +62,12 @@ public final class MemberAssembly implements ServerAssembly {
     /** Asks a member who belongs to its cluster, as members ask each other. */
     public static void ask(String peerUrl) throws IOException {
         var unused = new RemoteMembers(null).ask(List.of(peerUrl), ASK_MILLIS);
+    }
+
+    @Override
+    public ServerAssembly.Prepared prepare(ServerConfig config)
+            throws StartException, ConfigException, InterruptedException {
+        return DataPreparation.run(config, warmUp);
     }
 
     @Override

@@ -1,14 +1,18 @@
 package io.garboard.server.wiring;
 
 import io.garboard.core.backup.SavedState;
+import io.garboard.core.backup.StoppedMember;
 import io.garboard.core.member.LogBootstrap;
+import io.garboard.core.snapshot.EngineSlots;
 import io.garboard.core.storage.ChecksummedStorage;
 import io.garboard.server.config.ConfigException;
 import io.garboard.server.config.ServerConfig;
 import io.garboard.server.launch.DataDirectory;
+import io.garboard.server.launch.StartException;
 import io.garboard.server.plugin.BackendCatalog;
 import io.garboard.server.plugin.OtherProviders;
 import io.garboard.server.wiring.ClusterBootstrap.Bootstrapped;
+import io.garboard.spi.storage.ReadView;
 import io.garboard.spi.storage.StateMachineStorage;
 import io.garboard.spi.storage.StateMachineStorageProvider;
 import io.garboard.spi.storage.StorageException;
@@ -42,6 +46,13 @@ public final class Restoration {
      * @throws IOException if there is something in the member's place, the file is damaged, or the disk fails
      */
     public static long run(ServerConfig config, Path file, Options options, LongConsumer leftBytes) throws IOException {
+        if (DataDirectory.isGarboards(file)) {
+            return make(config, options.bumpRevisions(), (engine, work) -> {
+                try (SavedState state = saveStopped(config, file, work.resolve("snapshot.db"))) {
+                    return state.fill(engine, options.bumpRevisions(), leftBytes);
+                }
+            });
+        }
         try (SavedState state = SavedState.open(file, options.skipHash())) {
             if (options.skipHash()) {
                 // With an equal hash it is what was saved.
@@ -51,6 +62,25 @@ public final class Restoration {
                     config,
                     options.bumpRevisions(),
                     (engine, work) -> state.fill(engine, options.bumpRevisions(), leftBytes));
+        }
+    }
+
+    private static SavedState saveStopped(ServerConfig config, Path directory, Path file)
+            throws IOException, StorageException {
+        try (DataDirectory data = DataDirectory.open(directory, null)) {
+            StateMachineStorageProvider backend = BackendChoice.current(data, BackendCatalog.load(config.pluginDir()));
+            if (backend == null) {
+                throw new IOException(
+                        data.storage() + " holds no readable data: restore from a snapshot or another member");
+            }
+            try (StateMachineStorage engine =
+                            BackendChoice.source(config, data, backend).open(EngineSlots.Slot.CURRENT);
+                    ReadView view = engine.openReadView()) {
+                StoppedMember.save(view, LogBootstrap.lastIndex(data.wal()), file);
+            }
+            return SavedState.open(file, false);
+        } catch (StartException | ConfigException e) {
+            throw new IOException(e.getMessage(), e);
         }
     }
 
@@ -81,7 +111,7 @@ public final class Restoration {
         }
     }
 
-    private static long fill(
+    static long fill(
             ServerConfig config, StateMachineStorageProvider backend, DataDirectory.Unfinished made, Filling filling)
             throws IOException {
         try (DataDirectory.Work work = made.work()) {

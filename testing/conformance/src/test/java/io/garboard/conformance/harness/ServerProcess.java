@@ -32,7 +32,8 @@ public final class ServerProcess implements AutoCloseable {
     /** Flags that are for a proxy; others are for the etcd behind it. */
     private static final List<String> FOR_PROXY = List.of("--encryption-config", "--cors", "--host-whitelist");
 
-    private final ServerKind kind;
+    private ServerKind kind;
+    private boolean namesBackend = true;
     private @Nullable Path release;
     private final ProcessLimits limits;
     private final List<String> moreClientUrls;
@@ -243,6 +244,9 @@ public final class ServerProcess implements AutoCloseable {
      */
     public void startWithoutWaiting(String... moreFlags) throws IOException {
         List<String> command = new ArrayList<>(kind.command(limits, release));
+        if (!namesBackend) {
+            command.subList(command.indexOf("--backend"), command.size()).clear();
+        }
         String listen = String.join(
                 ",",
                 Stream.concat(Stream.of(endpoint()), moreClientUrls.stream()).toList());
@@ -264,6 +268,12 @@ public final class ServerProcess implements AutoCloseable {
         builder.environment().putAll(environment);
         process = builder.start();
         Children.add(process);
+    }
+
+    /** From the next start on it is this kind of server, on the same data and ports; null for Garboard without --backend. */
+    public void become(@Nullable ServerKind next) {
+        kind = next == null ? ServerKind.GARBOARD_LMDB : next;
+        namesBackend = next != null;
     }
 
     /** Runs this jar from the next start on; null for this build's. */

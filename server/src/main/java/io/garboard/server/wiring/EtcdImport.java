@@ -1,0 +1,139 @@
+package io.garboard.server.wiring;
+
+import io.garboard.core.backup.SavedState;
+import io.garboard.core.backup.StoppedEtcd;
+import io.garboard.core.member.LogBootstrap;
+import io.garboard.core.membership.ClusterMember;
+import io.garboard.core.wal.WalIdentity;
+import io.garboard.server.config.ServerConfig;
+import io.garboard.server.launch.DataDirectory;
+import io.garboard.spi.storage.StateMachineStorageProvider;
+import io.garboard.spi.storage.StorageFiles;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Replaces the data directory of a stopped single-member etcd with a Garboard member of the same ids.
+ *
+ * <p>etcd's {@code member} is renamed to {@code member.importing}, the new member takes its name, and etcd's files then get
+ * their final name. The second rename commits; {@link #recover} rolls back before it and forward after it.
+ */
+final class EtcdImport {
+    private static final Logger LOG = LoggerFactory.getLogger(EtcdImport.class);
+    private static final String ASIDE = "etcd-before-import";
+    private static final int PROGRESS_SHIFT = 28;
+
+    private final ServerConfig config;
+    private final Path root;
+    private final Path member;
+    private final Path importing;
+
+    EtcdImport(ServerConfig config) {
+        this.config = config;
+        this.root = config.dataDir();
+        this.member = root.resolve("member");
+        this.importing = root.resolve("member.importing");
+    }
+
+    void recover() throws IOException {
+        if (!Files.exists(importing)) {
+            return;
+        }
+        if (!Files.exists(member)) {
+            rename(importing, member);
+        } else if (DataDirectory.isGarboards(root)) {
+            Path aside = root.resolve(ASIDE);
+            for (int i = 2; Files.exists(aside); i++) {
+                aside = root.resolve(ASIDE + "-" + i);
+            }
+            rename(importing, aside);
+            LOG.warn(
+                    "etcd's files are kept in {}. They are not encrypted or updated: delete them once you have a backup",
+                    aside);
+        } else {
+            throw new IOException("an etcd was started during an interrupted import. The original data is in "
+                    + importing + ": move " + member + " away, and restart");
+        }
+    }
+
+    /** @throws IOException if etcd's and Garboard's data are mixed */
+    boolean isDue() throws IOException {
+        Path database = member.resolve("snap").resolve("db");
+        if (!Files.exists(database) || !DataDirectory.isGarboards(root)) {
+            return Files.exists(database);
+        }
+        // An etcd that fails on Garboard's WAL, as after kubeadm upgrade, leaves an empty database.
+        if (Files.size(database) > 0) {
+            try (SavedState stray = SavedState.open(database, true)) {
+                if (stray.appliedIndex() > 0) {
+                    throw new IOException(
+                            member
+                                    + " holds both etcd's and Garboard's data, as after copying one over the other: move it away, and put back a copy of only one");
+                }
+            }
+        }
+        return false;
+    }
+
+    @SuppressWarnings("try") // the lock is only held
+    void run(StateMachineStorageProvider backend) throws IOException {
+        if (config.walDir() != null) {
+            throw new IOException("etcd's data cannot be imported with --wal-dir: move etcd's WAL files to "
+                    + member.resolve("wal") + ", and start without the flag");
+        }
+        StoppedEtcd.lock(root).close();
+        WalIdentity identity = StoppedEtcd.identity(root);
+        ClusterMember self = soleMember(identity);
+        try (SavedState state = SavedState.open(root, true);
+                Closeable lock = StoppedEtcd.lock(root);
+                DataDirectory.Unfinished made = DataDirectory.prepareBeside(root, null)) {
+            LOG.info("importing etcd's data in {}", root);
+            var unused = state.check();
+            AtomicLong step = new AtomicLong();
+            long revision = Restoration.fill(
+                    config,
+                    backend,
+                    made,
+                    (engine, work) -> state.fill(engine, 0, left -> {
+                        if (step.getAndSet(left >> PROGRESS_SHIFT) != left >> PROGRESS_SHIFT) {
+                            LOG.info("importing etcd's data: {} MiB left", left >> 20);
+                        }
+                    }));
+            LogBootstrap.create(made.wal(), identity, List.of(self));
+            rename(member, importing);
+            made.finish();
+            LOG.info("imported etcd's data: revision={}", revision);
+        }
+        recover();
+    }
+
+    private ClusterMember soleMember(WalIdentity identity) throws IOException {
+        try (SavedState state = SavedState.open(member.resolve("snap").resolve("db"), true)) {
+            List<ClusterMember> members = state.members();
+            if (members.size() > 1) {
+                throw new IOException(
+                        root + " belongs to an etcd cluster of " + members.size()
+                                + " members, and etcd and Garboard members cannot mix."
+                                + " Start etcd on it again, and move the cluster with garboard migrate --from ETCD-CLIENT-URL --save FILE (see migration.md)");
+            }
+            if (members.isEmpty() || members.get(0).id() != identity.memberId()) {
+                throw new IOException("the etcd in " + root
+                        + " is not listed as a member in its own database, so its data may be stale:"
+                        + " restore a snapshot of the cluster with garboard snapshot restore");
+            }
+            return members.get(0);
+        }
+    }
+
+    private void rename(Path from, Path to) throws IOException {
+        Files.move(from, to, StandardCopyOption.ATOMIC_MOVE);
+        StorageFiles.force(root);
+    }
+}

@@ -1,0 +1,68 @@
+package io.garboard.conformance.sidecar;
+
+import static io.garboard.conformance.harness.ServerKind.ETCD;
+import static io.garboard.conformance.harness.ServerKind.GARBOARD_LMDB;
+import static io.garboard.conformance.sidecar.MemberState.refusal;
+import static io.garboard.conformance.sidecar.MemberState.start;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.garboard.conformance.harness.ClusterProcesses;
+import io.garboard.conformance.harness.ServerProcess;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+@Tag("conformance")
+class EtcdImportTest {
+    @Test
+    void garboardTakesTheDirectoryOfAStoppedEtcd() throws Exception {
+        try (ServerProcess server = ServerProcess.launch(ETCD, "--bcrypt-cost=4", "--backend-batch-interval=1h");
+                ServerProcess second = ServerProcess.prepare(GARBOARD_LMDB)) {
+            Path data = server.dataDirectory();
+            MemberState.fill(server);
+            MemberState.etcdctl(server, "put secrets/last acknowledged");
+            assertThat(refusal(second, null, "--data-dir=" + data)).contains("an etcd runs in");
+            server.kill();
+            assertThat(refusal(server, null)).contains("stop it with SIGTERM");
+            start(server, ETCD);
+            List<String> before = MemberState.of(server);
+            server.stop();
+
+            // As a kill between the first two renames leaves it.
+            Files.move(data.resolve("member"), data.resolve("member.importing"));
+            start(server, null);
+            assertThat(MemberState.of(server)).isEqualTo(before);
+            MemberState.etcdctl(server, "put later 1");
+            server.stop();
+
+            // kubeadm upgrade puts etcd's image back, and rolls back when that fails.
+            refusal(server, ETCD);
+            // As a kill before the last rename leaves it.
+            Files.move(data.resolve("etcd-before-import"), data.resolve("member.importing"));
+            start(server, null);
+            assertThat(MemberState.etcdctl(server, "get later")).isEqualTo("later\n1\n");
+            server.stop();
+
+            Files.copy(
+                    data.resolve("etcd-before-import/snap/db"),
+                    data.resolve("member/snap/db"),
+                    StandardCopyOption.REPLACE_EXISTING);
+            assertThat(refusal(server, null)).contains("both etcd's and Garboard's data");
+        }
+    }
+
+    @Test
+    void membersCannotMix() throws Exception {
+        try (ClusterProcesses etcd = ClusterProcesses.launch(ETCD, 2)) {
+            assertThat(refusal(etcd.newcomer(GARBOARD_LMDB, List.copyOf(etcd.members())), null))
+                    .contains("cannot mix", "garboard migrate");
+            ServerProcess member = etcd.member(1);
+            member.stop();
+            assertThat(refusal(member, null)).contains("cluster of 2 members", "cannot mix", "garboard migrate");
+            start(member, ETCD);
+        }
+    }
+}
