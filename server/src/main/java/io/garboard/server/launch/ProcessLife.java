@@ -1,5 +1,6 @@
 package io.garboard.server.launch;
 
+import io.garboard.proxy.SystemdNotification;
 import io.garboard.server.config.ConfigException;
 import io.garboard.server.config.LoggingConfig;
 import io.garboard.server.launch.ServerAssembly.RunningServer;
@@ -28,6 +29,10 @@ record ProcessLife(LoggingConfig logging, Start start) {
             LoggingSetup.start(logging);
             shutdown.install();
             var unused = start.start(shutdown);
+            String systemd = System.getenv().getOrDefault("NOTIFY_SOCKET", "");
+            if (!systemd.isEmpty()) {
+                SystemdNotification.ready(systemd);
+            }
             shutdown.awaitEnd();
             return ExitCode.OK;
         } catch (StartException | ConfigException e) {

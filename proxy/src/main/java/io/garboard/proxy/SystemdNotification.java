@@ -1,0 +1,41 @@
+package io.garboard.proxy;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.garboard.proxy.transport.EventLoops;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.epoll.EpollDomainDatagramChannel;
+import io.netty.channel.unix.DomainSocketAddress;
+import java.util.Objects;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** sd_notify(3), for units of {@code Type=notify} such as etcd's. On Netty, since the JDK has no unix datagram sockets. */
+public final class SystemdNotification {
+    private static final Logger LOG = LoggerFactory.getLogger(SystemdNotification.class);
+
+    private SystemdNotification() {}
+
+    /** Reports readiness to {@code NOTIFY_SOCKET}'s path, or abstract name after {@code @}. A failure is only logged. */
+    public static void ready(String socket) throws InterruptedException {
+        EventLoops loop = new EventLoops(1, "garboard-notify");
+        try {
+            Channel channel = new EpollDomainDatagramChannel();
+            channel.config().setAutoRead(false);
+            loop.group().register(channel).sync();
+            channel.connect(new DomainSocketAddress(socket.replaceFirst("^@", "\0")))
+                    .sync();
+            channel.writeAndFlush(Unpooled.copiedBuffer("READY=1", UTF_8)).sync();
+        } catch (InterruptedException e) {
+            throw e;
+        } catch (Exception | LinkageError e) {
+            LOG.warn(
+                    "cannot notify systemd at {} ({}): use Type=exec in the unit",
+                    socket,
+                    Objects.requireNonNullElse(e.getMessage(), "no such socket"));
+        } finally {
+            var unused = loop.close();
+        }
+    }
+}
