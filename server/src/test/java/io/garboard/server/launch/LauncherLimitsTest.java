@@ -1,0 +1,61 @@
+package io.garboard.server.launch;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The launcher as a package has it, on a made-up cgroup tree, with a java that prints its options. */
+class LauncherLimitsTest {
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            0::/                  | memory.max                       | max                 | -Xmx3072m
+            0::/                  | memory.max                       | 524288000           | -Xmx200m
+            0::/pod/cri:a         | pod/cri:a/memory.max             | 524288000           | -Xmx200m
+            0::/pod/a             | pod/memory.max                   | 524288000           | -Xmx200m
+            4:memory:/pod/a       | memory/pod/a/memory.limit_in_bytes | 524288000         | -Xmx200m
+            4:memory:/not/mounted | memory/memory.limit_in_bytes     | 524288000           | -Xmx200m
+            4:memory:/            | memory/memory.limit_in_bytes     | 9223372036854771712 | -Xmx3072m
+            0::/pod/a             | pod/cpu.max                      | 400000 100000       | ParallelGCThreads=2
+            3:cpu,cpuacct:/       | cpu/cpu.cfs_quota_us             | 50000               | UseSerialGC
+            3:cpu,cpuacct:/       | cpu/cpu.cfs_quota_us             | -1                  | ParallelGCThreads=4
+            """)
+    void limitsDecideTheOptions(String cgroup, String file, String limit, String option, @TempDir Path root)
+            throws Exception {
+        String launcher = Files.readString(Path.of("../bin/garboard"))
+                .replace("/proc/", root + "/proc/")
+                .replace("/sys/fs/", root + "/")
+                .replace("$(nproc", "$(echo 16");
+        Map<String, String> files = Map.of(
+                "bin/garboard",
+                launcher,
+                "app/garboard.jar",
+                "",
+                "runtime/release",
+                "JAVA_VERSION=\"25\"",
+                "runtime/bin/java",
+                "#!/bin/sh\necho \"$@\"",
+                "proc/meminfo",
+                "MemTotal: 16000000 kB",
+                "proc/self/cgroup",
+                cgroup,
+                "cgroup/cpu/cpu.cfs_period_us",
+                "100000",
+                "cgroup/" + file,
+                limit);
+        for (var entry : files.entrySet()) {
+            Path path = root.resolve(entry.getKey());
+            Files.createDirectories(path.getParent());
+            Files.writeString(path, entry.getValue() + "\n").toFile().setExecutable(true);
+        }
+        ProcessBuilder start = new ProcessBuilder("sh", root + "/bin/garboard", "server").redirectErrorStream(true);
+        start.environment().remove("GARBOARD_JAVA_HOME");
+        assertThat(new String(start.start().getInputStream().readAllBytes(), UTF_8))
+                .contains(option);
+    }
+}
