@@ -32,7 +32,7 @@ public final class EngineConversion {
 
     /** Cleans up after an interrupted conversion. Opens no engine. */
     public static void recover(EngineSlots engines) throws IOException {
-        if (engines.isUsed(Slot.REPLACED) && engines.isUsed(Slot.CONVERTED)) {
+        if (engines.isUsed(Slot.REPLACED) && (engines.isUsed(Slot.CONVERTED) || !engines.isUsed(Slot.CURRENT))) {
             engines.move(Slot.REPLACED, Slot.CURRENT);
         }
         engines.delete(Slot.CONVERTED);
