@@ -30,6 +30,7 @@ public final class YamlDocument {
     private final String file;
     private final List<String> ambiguities = new ArrayList<>();
     private final Optional<Node> root;
+    private final Map<String, String> literal = new LinkedHashMap<>();
 
     /** Parses {@code text}; messages call it {@code file}. */
     public YamlDocument(String text, String file) throws InvalidConfigException {
@@ -37,6 +38,14 @@ public final class YamlDocument {
         List<Node> documents = compose(text);
         this.root = documents.stream().findFirst();
         if (root.isPresent()) {
+            if (root.get() instanceof MappingNode mapping) {
+                for (NodeTuple field : mapping.getValue()) {
+                    if (field.getKeyNode() instanceof ScalarNode key
+                            && field.getValueNode() instanceof ScalarNode value) {
+                        literal.put(key.getValue(), value.getValue());
+                    }
+                }
+            }
             resolve(root.get(), 0);
         }
         if (documents.size() > 1) {
@@ -47,6 +56,11 @@ public final class YamlDocument {
     /** Empty for a file without content. Its mappings have unique scalar keys and no merge keys. */
     public Optional<Node> root() {
         return root;
+    }
+
+    /** The text of a top-level key with exactly this name, without merge keys; empty if there is none. */
+    public String literal(String key) {
+        return literal.getOrDefault(key, "");
     }
 
     /** One message for each value that lost to another, which its author may not expect. */

@@ -10,6 +10,7 @@ import io.garboard.server.flags.RemovedFlags.Successor;
 import io.garboard.server.flags.ServerFlags;
 import io.garboard.server.flags.Suggestions;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
@@ -70,6 +71,25 @@ final class ConfigFile {
                 readSection(key, section, field.getValueNode());
             }
         }
+        refuseMovedData(document, values.build(), Path.of(""));
+    }
+
+    /** 682fa369 ignores merge keys and other cases. If one of them now names the data directory, the member would start empty. */
+    static void refuseMovedData(YamlDocument document, FlagValues flags, Path workingDirectory) throws ConfigException {
+        if (!document.literal("data-dir").isEmpty()) {
+            return;
+        }
+        String name = document.literal("name");
+        Path before = workingDirectory.resolve((name.isEmpty() ? "default" : name) + ".garboard");
+        Path now = workingDirectory.resolve(
+                flags.string("data-dir").isEmpty() ? flags.string("name") + ".garboard" : flags.string("data-dir"));
+        if (Files.exists(before.resolve("member"))
+                && !Files.exists(now.resolve("member").resolve("storage"))
+                && !before.equals(now)) {
+            throw new ConfigException(
+                    "the configuration file names the data directory " + now + ", but earlier releases read it as "
+                            + before + ", which holds data: add a top-level data-dir key with the one to use");
+        }
     }
 
     private void readSection(String name, Map<String, String> section, Node content) throws ConfigException {
@@ -109,6 +129,14 @@ final class ConfigFile {
         }
         Flag.Type type = successor.filter(Successor::isBoolean).isPresent() ? Flag.Type.BOOL : flag.type();
         String text = ConfigValues.text(flag.name(), type, value);
+        if (flagName.contains("-cert-allowed-")
+                && text.isEmpty()
+                && value instanceof SequenceNode list
+                && !list.getValue().isEmpty()) {
+            // What a template writes for an unset variable. etcd admits nobody; ignoring it would admit everybody.
+            throw new ConfigException(
+                    shownAs + " in " + file + " has only an empty name: give a name, or remove the key");
+        }
         // etcd leaves the default in place for an empty text, so an example file with empty values works.
         if (text.isEmpty()
                 && (successor.isPresent()
@@ -122,6 +150,8 @@ final class ConfigFile {
             } else if (flagName.equals("client-cert-allowed-cn") && value instanceof SequenceNode list) {
                 // A common name may contain a comma, and its halves must not be admitted.
                 values.setItems(flag, ConfigValues.items(list));
+            } else if (lower(shownAs).endsWith(".allowedcn")) {
+                values.setItems(flag, List.of(text));
             } else {
                 values.set(flag, text);
             }

@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.garboard.core.member.MemberConfig;
+import io.garboard.encryption.config.YamlDocument;
 import io.garboard.proxy.tls.TlsConfig;
 import io.garboard.server.flags.FlagValues;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -24,6 +26,25 @@ class ConfigFileTest {
         Path file = directory.resolve("etcd.conf.yml");
         Files.writeString(file, yaml);
         return ConfigLoader.validate(ConfigLoader.parse(List.of("--config-file", file.toString()), Map.of()));
+    }
+
+    @Test
+    void anAllowListNeverGrowsByItsSpelling() throws Exception {
+        assertThatThrownBy(() -> load("client-transport-security: {allowed-cn: ['']}"))
+                .hasMessageContaining("empty name");
+        Path file = Files.writeString(directory.resolve("one.yml"), "ClientTLSInfo: {AllowedCN: 'ops, admin'}");
+        assertThat(ConfigFile.read(file, new ArrayList<>()).strings("client-cert-allowed-cn"))
+                .containsExactly("ops, admin");
+    }
+
+    @Test
+    void aKeyThatWasIgnoredDoesNotStartAnEmptyMember() throws Exception {
+        Files.createDirectories(directory.resolve("default.garboard/member/storage"));
+        for (String yaml : List.of("<<: {data-dir: merged}", "Data-Dir: other", "Name: other")) {
+            FlagValues flags = ConfigFile.read(Files.writeString(directory.resolve("c.yml"), yaml), new ArrayList<>());
+            assertThatThrownBy(() -> ConfigFile.refuseMovedData(new YamlDocument(yaml, "c.yml"), flags, directory))
+                    .hasMessageContaining("default.garboard, which holds data");
+        }
     }
 
     @Test
