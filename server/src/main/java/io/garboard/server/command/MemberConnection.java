@@ -129,10 +129,11 @@ final class MemberConnection {
         return share.compareTo(usual) < 0 ? share : usual;
     }
 
-    private @Nullable String login(EtcdctlSettings settings) throws IOException {
+    private @Nullable User login(EtcdctlSettings settings) throws IOException {
         String name = settings.text("user", user);
-        if (name == null || name.contains(":")) {
-            return name;
+        // With --password, a colon is part of the name, as in system:admin.
+        if (name == null || (password == null && name.contains(":"))) {
+            return user(name);
         }
         password = settings.text("password", password);
         if (password == null) {
@@ -143,7 +144,16 @@ final class MemberConnection {
             }
             password = new String(typed);
         }
-        return name + ":" + password;
+        return new User(name, password);
+    }
+
+    /** Reads {@code NAME:PASSWORD}. */
+    static @Nullable User user(@Nullable String text) throws IOException {
+        try {
+            return text == null ? null : User.parse(text);
+        } catch (IllegalArgumentException e) {
+            throw new IOException("--user: " + e.getMessage(), e);
+        }
     }
 
     /** The TLS flags. With {@code required}, an endpoint without a scheme is https even if no file is given. */
@@ -168,20 +178,10 @@ final class MemberConnection {
         }
     }
 
-    /**
-     * @param urls separated by commas
-     * @param user {@code NAME:PASSWORD}
-     */
-    static UpstreamConfig config(String urls, Tls tls, @Nullable String user, Duration dialTimeout) throws IOException {
-        if (user != null && user.indexOf(':') <= 0) {
-            throw new IOException("--user: no user and password (expected: NAME:PASSWORD)");
-        }
+    /** @param urls separated by commas */
+    static UpstreamConfig config(String urls, Tls tls, @Nullable User user, Duration dialTimeout) throws IOException {
         try {
-            return new UpstreamConfig(
-                    split(urls).stream().map(tls::endpoint).toList(),
-                    tls.files(),
-                    user == null ? null : User.parse(user),
-                    dialTimeout);
+            return new UpstreamConfig(split(urls).stream().map(tls::endpoint).toList(), tls.files(), user, dialTimeout);
         } catch (IllegalArgumentException e) {
             throw new IOException(e.getMessage(), e);
         }

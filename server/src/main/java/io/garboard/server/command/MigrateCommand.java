@@ -186,7 +186,7 @@ final class MigrateCommand implements Callable<Integer> {
     private UpstreamConfig access(String urls, Tls tls) throws IOException {
         Duration dial =
                 new EtcdctlSettings(spec).duration("dial-timeout", dialTimeout, UpstreamConfig.DEFAULT_DIAL_TIMEOUT);
-        return MemberConnection.config(urls, tls, user, dial);
+        return MemberConnection.config(urls, tls, MemberConnection.user(user), dial);
     }
 
     private static ObjectNode event(String name) {
