@@ -40,7 +40,15 @@ final class AddressNames {
             return true;
         }
         // As in Go, an entry in the hosts file hides what DNS says.
-        return listed.isEmpty() && (matches(systemName(address), patterns) || matches(ptrRecords(address), patterns));
+        return listed.isEmpty()
+                && (matches(systemName(address), patterns) || matches(confirmedNames(address), patterns));
+    }
+
+    /** Whoever owns an address chooses its PTR records, so a name counts only if it leads back. */
+    private static List<String> confirmedNames(InetAddress address) {
+        return ptrRecords(address).stream()
+                .filter(name -> resolvesTo(name, address))
+                .toList();
     }
 
     private static boolean matches(List<String> names, List<String> patterns) {

@@ -89,8 +89,16 @@ public final class PemFile {
 
     /** At least one, in the file's order. DER and PKCS #7 are read too. */
     public List<X509Certificate> certificates() throws IOException {
+        return certificates(blocks("CERTIFICATE"));
+    }
+
+    /** Only what Go would trust: no indented block, and no TRUSTED CERTIFICATE, which may say "reject". */
+    List<X509Certificate> authorities() throws IOException {
+        return certificates(blocks("CERTIFICATE", true));
+    }
+
+    private List<X509Certificate> certificates(List<byte[]> blocks) throws IOException {
         List<X509Certificate> found = new ArrayList<>();
-        List<byte[]> blocks = blocks("CERTIFICATE");
         try {
             CertificateFactory factory = CertificateFactory.getInstance("X.509");
             for (byte[] block : blocks) {
@@ -109,7 +117,8 @@ public final class PemFile {
             }
         }
         if (found.isEmpty()) {
-            throw new IOException("no certificate in " + path + " (expected: a PEM block BEGIN CERTIFICATE)");
+            throw new IOException(
+                    "no certificate in " + path + " (expected: a PEM block BEGIN CERTIFICATE, not indented)");
         }
         return List.copyOf(found);
     }
@@ -185,8 +194,12 @@ public final class PemFile {
         }
     }
 
-    /** A block without its end is an error: a half-written chain or CRL must not replace a whole one. */
     private List<byte[]> blocks(String typeSuffix) throws IOException {
+        return blocks(typeSuffix, false);
+    }
+
+    /** A block without its end is an error: a half-written chain or CRL must not replace a whole one. */
+    private List<byte[]> blocks(String typeSuffix, boolean strict) throws IOException {
         // Dropping NULs reads UTF-16 too, which PowerShell writes.
         String text = new String(content, StandardCharsets.ISO_8859_1).replace("\0", "");
         List<byte[]> blocks = new ArrayList<>();
@@ -195,7 +208,10 @@ public final class PemFile {
         Matcher marker = MARKER.matcher(text);
         while (marker.find()) {
             String type = marker.group(2);
-            if (!marker.group(1).equals("BEGIN") || !type.endsWith(typeSuffix) || isComment(text, marker.start())) {
+            if (!marker.group(1).equals("BEGIN")
+                    || !type.endsWith(typeSuffix)
+                    || (strict && type.startsWith("TRUSTED"))
+                    || isComment(text, marker.start(), strict)) {
                 continue;
             }
             int start = marker.end();
@@ -217,11 +233,11 @@ public final class PemFile {
     }
 
     /** Whether text precedes the marker on its line: a CA that is commented out must not be trusted. */
-    private static boolean isComment(String text, int marker) {
+    private static boolean isComment(String text, int marker, boolean orIndented) {
         for (int i = marker - 1; i >= 0 && text.charAt(i) != '\n' && text.charAt(i) != '\r'; i--) {
             char c = text.charAt(i);
             // Above ASCII is a byte order mark.
-            if (c > ' ' && c < 0x80 && c != '-') {
+            if ((orIndented || c > ' ') && c < 0x80 && c != '-') {
                 return true;
             }
         }

@@ -69,7 +69,7 @@ public final class ReloadingTls implements TlsProvider {
         this.clock = clock;
         trusted = new WatchedFiles<>(
                 Stream.ofNullable(config.trustedCaFile()).toList(),
-                files -> files.isEmpty() ? List.of() : files.get(0).certificates());
+                files -> files.isEmpty() ? List.of() : files.get(0).authorities());
         revoked = new WatchedFiles<>(
                 Stream.ofNullable(config.clientCrlFile()).toList(),
                 files -> files.isEmpty() ? Set.of() : files.get(0).revokedSerials());

@@ -49,10 +49,12 @@ class PemFileTest {
     }
 
     @Test
-    void aCommentedOutCertificateIsNotRead() throws Exception {
-        assertThat(file(certificate().replaceAll("(?m)^", "# ") + certificate(), UTF_8)
-                        .certificates())
-                .hasSize(1);
+    void aDisabledCaIsNotTrusted() throws Exception {
+        String ca = certificate();
+        for (String disabled :
+                List.of(ca.replaceAll("(?m)^", "# "), ca.indent(2), ca.replace(" CERT", " TRUSTED CERT"))) {
+            assertThat(file(disabled + ca, UTF_8).authorities()).hasSize(1);
+        }
     }
 
     @Test

@@ -181,6 +181,17 @@ class ResumedSessionTest {
     }
 
     @Test
+    void aClientIsVerifiedAgainOnBoringSsl() throws Exception {
+        String engine = "com.linecorp.armeria.tlsEngineType";
+        System.setProperty(engine, "openssl");
+        try {
+            aClientIsVerifiedAgain(Loss.REVOKED);
+        } finally {
+            System.clearProperty(engine);
+        }
+    }
+
+    @Test
     void aBadReloadIsReportedUntilItIsMended() throws Exception {
         ReloadingTls tls = load(true, now::get);
         MeterRegistry meters = new SimpleMeterRegistry();
