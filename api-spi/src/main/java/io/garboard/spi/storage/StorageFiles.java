@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.FileChannel;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -107,10 +108,21 @@ public final class StorageFiles {
         return Optional.empty();
     }
 
-    /** Lets nobody but the owner read or write {@code file}, where the file system knows of owners. */
+    /**
+     * Lets nobody but the owner read or write {@code file}, where the file system knows of owners. Another user's file that
+     * is shared only with its group, as Kubernetes' fsGroup does, stays as it is.
+     */
     public static void protect(Path file) throws IOException {
-        if (Files.getFileAttributeView(file, PosixFileAttributeView.class) != null) {
+        if (Files.getFileAttributeView(file, PosixFileAttributeView.class) == null) {
+            return;
+        }
+        try {
             Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
+        } catch (FileSystemException e) {
+            // Only the owner may chmod.
+            if (!PosixFilePermissions.fromString("rwxrwx---").containsAll(Files.getPosixFilePermissions(file))) {
+                throw e;
+            }
         }
     }
 }
