@@ -26,14 +26,15 @@ import java.util.Set;
  * A file of key encryption keys: made, extended and read here. The newest version is the last one.
  *
  * <p>It is written whole to a temporary file beside it, forced, and renamed, so a crash leaves the old file or the new one.
- * It is refused if anybody but its owner may read or write it. Whoever loses it loses every value; whoever copies it can
- * read them.
+ * It is refused if anybody but its owner may read or write it, unless root shares it read-only with a group. Whoever loses
+ * it loses every value; whoever copies it can read them.
  *
  * <p>Changes are made by one process at a time, an operator's command.
  */
 public final class LocalKeyFile {
 
     private static final Set<PosixFilePermission> OWNER_ONLY = PosixFilePermissions.fromString("rw-------");
+    private static final Set<PosixFilePermission> GROUP_READ_ONLY = PosixFilePermissions.fromString("r--r-----");
     private static final long SIZE_BYTES_MAX = 1 << 20;
 
     private final Path path;
@@ -136,17 +137,34 @@ public final class LocalKeyFile {
             return;
         }
         Set<PosixFilePermission> permissions = view.readAttributes().permissions();
-        if (!OWNER_ONLY.containsAll(permissions)) {
+        if (!OWNER_ONLY.containsAll(permissions) && !isSharedByRoot()) {
             throw new ReadableByOthersException("key file " + path + " has mode "
                     + PosixFilePermissions.toString(permissions)
                     + ", so others than its owner may use it: run chmod 0600 " + path
-                    + ", and if somebody may have read it, rotate the key");
+                    + " (on a Secret volume, set defaultMode: 0440), and if somebody may have read it, rotate the key");
         }
+    }
+
+    /** The strictest form in which a Secret volume gives a file to a container that is not root. */
+    private boolean isSharedByRoot() throws IOException {
+        return path.getFileSystem().supportedFileAttributeViews().contains("unix")
+                && Files.getPosixFilePermissions(path).equals(GROUP_READ_ONLY)
+                && Files.getAttribute(path, "unix:uid").equals(0);
     }
 
     private void replace(List<LocalKey> keys) throws IOException {
         Path temporary = writeTemporary(keys);
-        Files.move(temporary, path, StandardCopyOption.ATOMIC_MOVE);
+        try {
+            if (isSharedByRoot()) {
+                // Otherwise a rotation would lock the server out.
+                Files.setAttribute(temporary, "unix:uid", 0);
+                Files.setAttribute(temporary, "unix:gid", Files.getAttribute(path, "unix:gid"));
+                Files.setPosixFilePermissions(temporary, GROUP_READ_ONLY);
+            }
+            Files.move(temporary, path, StandardCopyOption.ATOMIC_MOVE);
+        } finally {
+            Files.deleteIfExists(temporary);
+        }
         force(directory());
     }
 

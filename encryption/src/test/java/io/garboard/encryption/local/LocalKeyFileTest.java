@@ -77,7 +77,7 @@ final class LocalKeyFileTest {
     @Test
     void isRefusedWhenOthersMayReadItWithTheCommandThatMendsIt() throws Exception {
         file.create();
-        for (String mode : List.of("rw-r-----", "rw----r--", "rw--w----", "rwx------")) {
+        for (String mode : List.of("rw-r-----", "rw----r--", "rw--w----", "rwx------", "r--r--r--")) {
             Files.setPosixFilePermissions(path, PosixFilePermissions.fromString(mode));
             KeyServiceException refusal = refusal();
             assertThat(refusal.kind()).isEqualTo(KeyServiceException.Kind.REFUSED);
@@ -85,6 +85,21 @@ final class LocalKeyFileTest {
         }
         Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("r--------"));
         assertThat(file.keyIds()).hasSize(1);
+    }
+
+    @Test
+    void onlyRootMayShareItWithAGroupAndRotationKeepsThat() throws Exception {
+        file.create();
+        Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("r--r-----"));
+        if (Files.getAttribute(path, "unix:uid").equals(0)) {
+            Files.setAttribute(path, "unix:gid", 2000);
+            file.addVersion();
+            assertThat(file.keyIds()).hasSize(2);
+            assertThat(Files.getAttribute(path, "unix:gid")).isEqualTo(2000);
+            assertThat(Files.getPosixFilePermissions(path)).isEqualTo(PosixFilePermissions.fromString("r--r-----"));
+            Files.setAttribute(path, "unix:uid", 65532);
+        }
+        assertThat(refusal()).hasMessageContaining("r--r-----");
     }
 
     @Test
