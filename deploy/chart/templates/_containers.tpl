@@ -1,0 +1,137 @@
+{{- /* Takes (root, "main" or "events"). */}}
+{{- define "garboard.container" }}
+{{- $root := first . }}
+{{- $store := last . }}
+{{- $v := $root.Values }}
+{{- $main := eq $store "main" }}
+{{- $sidecar := eq $v.mode "sidecar" }}
+{{- $proxy := eq $v.mode "proxy" }}
+{{- $client := $main | ternary 2379 2479 }}
+{{- $peer := add $client 1 }}
+{{- $metrics := add $client 2 }}
+{{- /* Restarting a proxy does not bring etcd back. */}}
+{{- $live := $proxy | ternary "/livez?exclude=serializable_read" "/livez" | quote }}
+{{- $service := include "garboard.host" $root }}
+{{- $listen := $sidecar | ternary "127.0.0.1" "0.0.0.0" }}
+{{- $host := $sidecar | ternary "127.0.0.1" (print "$(POD_NAME)." $service) -}}
+- name: {{ $main | ternary "garboard" "events" }}
+  image: {{ quote $v.image }}
+  {{- if $sidecar }}
+  restartPolicy: Always
+  {{- end }}
+  args:
+    {{- if $proxy }}
+    - proxy
+    - {{ print "--upstream=" (join "," $v.proxy.upstream) | quote }}
+    - --upstream-cacert=/etc/garboard/upstream/ca.crt
+    - --upstream-cert=/etc/garboard/upstream/tls.crt
+    - --upstream-key=/etc/garboard/upstream/tls.key
+    {{- else }}
+    - server
+    - --data-dir=/var/lib/garboard/{{ $store }}
+    - --initial-cluster-token={{ $store }}.{{ $service }}
+    {{- if not $sidecar }}
+    - --initial-cluster={{ range until 3 }}{{ if . }},{{ end }}{{ $root.Release.Name }}-{{ . }}=https://{{ $root.Release.Name }}-{{ . }}.{{ $service }}:{{ $peer }}{{ end }}
+    {{- end }}
+    - --listen-peer-urls=https://{{ $listen }}:{{ $peer }}
+    - --initial-advertise-peer-urls=https://{{ $host }}:{{ $peer }}
+    - --peer-client-cert-auth
+    - --peer-cert-file=/etc/garboard/peer/tls.crt
+    - --peer-key-file=/etc/garboard/peer/tls.key
+    - --peer-trusted-ca-file=/etc/garboard/peer/ca.crt
+    - --advertise-client-urls=https://{{ $host }}:{{ $client }}
+    {{- end }}
+    - --name=$(POD_NAME)
+    - --listen-client-urls=https://{{ $listen }}:{{ $client }}
+    - --client-cert-auth
+    - --cert-file=/etc/garboard/store/tls.crt
+    - --key-file=/etc/garboard/store/tls.key
+    - --trusted-ca-file=/etc/garboard/store/ca.crt
+    - --listen-metrics-urls=http://0.0.0.0:{{ $metrics }}
+    {{- if $main }}
+    {{- with $v.backend }}
+    - {{ print "--backend=" . | quote }}
+    {{- end }}
+    {{- range $name, $value := $v.backendOptions }}
+    {{- /* Helm would print a large number with an exponent. */}}
+    - {{ printf "--backend-option=%s=%s" $name (kindIs "string" $value | ternary $value (toJson $value)) | quote }}
+    {{- end }}
+    {{- if $v.plugins }}
+    - --plugin-dir=/etc/garboard/plugins
+    {{- end }}
+    {{- if $v.encryption.enabled }}
+    - --encryption-config=/etc/garboard/config/encryption.yaml
+    {{- end }}
+    {{- if $v.backup }}
+    - --backup-config=/etc/garboard/config/backup.yaml
+    {{- end }}
+    {{- end }}
+    {{- range $main | ternary $v.extraArgs $v.events.extraArgs }}
+    - {{ quote . }}
+    {{- end }}
+  env:
+    - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+    {{- range $main | ternary $v.extraEnv list }}
+    - {{ toJson . }}
+    {{- end }}
+  ports: [{name: {{ $store }}-metrics, containerPort: {{ $metrics }}}]
+  {{- /* A sidecar's probe holds the API server back. It allows an hour, because a change of backend converts the data first. */}}
+  startupProbe: {httpGet: {path: {{ $sidecar | ternary "/readyz" $live }}, port: {{ $metrics }}}, periodSeconds: 2, timeoutSeconds: 15, failureThreshold: 1800}
+  livenessProbe: {httpGet: {path: {{ $live }}, port: {{ $metrics }}}, timeoutSeconds: 15, failureThreshold: 8}
+  readinessProbe: {httpGet: {path: /readyz, port: {{ $metrics }}}, timeoutSeconds: 15}
+  resources: {{ $main | ternary $v.resources $v.events.resources | toJson }}
+  {{ include "garboard.restricted" . }}
+  volumeMounts:
+    - {name: tmp, mountPath: /tmp, subPath: {{ $store }}}
+    {{- if not $proxy }}
+    - {name: data, mountPath: /var/lib/garboard}
+    {{- end }}
+    {{- range $main | ternary (print "config plugins " (include "garboard.secrets" $root)) "store peer" | splitList " " }}
+    - {name: {{ . }}, mountPath: /etc/garboard/{{ . }}, readOnly: true}
+    {{- end }}
+    {{- range $main | ternary $v.extraVolumeMounts list }}
+    - {{ toJson . }}
+    {{- end }}
+{{- end }}
+
+{{- define "garboard.apiserver" -}}
+- name: kube-apiserver
+  image: {{ quote .Values.apiserver.image }}
+  command: [kube-apiserver]
+  args:
+    - --etcd-servers=https://127.0.0.1:2379
+    {{- if .Values.events.enabled }}
+    - --etcd-servers-overrides=/events#https://127.0.0.1:2479
+    {{- end }}
+    - --etcd-cafile=/etc/garboard/store/ca.crt
+    - --etcd-certfile=/etc/garboard/store/tls.crt
+    - --etcd-keyfile=/etc/garboard/store/tls.key
+    - --tls-cert-file=/etc/apiserver/tls.crt
+    - --tls-private-key-file=/etc/apiserver/tls.key
+    - --client-ca-file=/etc/apiserver/ca.crt
+    - --authorization-mode=Node,RBAC
+    - --enable-admission-plugins=NodeRestriction
+    - --service-account-issuer=https://kubernetes.default.svc
+    - --service-account-key-file=/etc/apiserver/sa.key
+    - --service-account-signing-key-file=/etc/apiserver/sa.key
+    - --service-cluster-ip-range=10.96.0.0/16
+    {{- range .Values.apiserver.extraArgs }}
+    - {{ quote . }}
+    {{- end }}
+  ports: [{name: https, containerPort: 6443}]
+  startupProbe: {httpGet: {scheme: HTTPS, path: /livez, port: 6443}, timeoutSeconds: 15, failureThreshold: 30}
+  livenessProbe: {httpGet: {scheme: HTTPS, path: "/livez?exclude=etcd", port: 6443}, timeoutSeconds: 15, failureThreshold: 8}
+  readinessProbe: {httpGet: {scheme: HTTPS, path: /readyz, port: 6443}, timeoutSeconds: 15}
+  resources: {{ toJson .Values.apiserver.resources }}
+  securityContext:
+    allowPrivilegeEscalation: false
+    readOnlyRootFilesystem: true
+    # The image's binary has this file capability, and exec fails without it.
+    capabilities: {drop: [ALL], add: [NET_BIND_SERVICE]}
+  volumeMounts:
+    - {name: store, mountPath: /etc/garboard/store}
+    - {name: apiserver, mountPath: /etc/apiserver}
+    {{- range .Values.apiserver.extraVolumeMounts }}
+    - {{ toJson . }}
+    {{- end }}
+{{- end }}

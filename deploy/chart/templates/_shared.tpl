@@ -1,0 +1,41 @@
+{{- /* Selectors are immutable, so with the mode in them a single member cannot turn into a third of another cluster. */}}
+{{- define "garboard.labels" -}}
+{app.kubernetes.io/name: garboard, app.kubernetes.io/instance: {{ quote .Release.Name }}, app.kubernetes.io/component: {{ .Values.mode }}}
+{{- end }}
+
+{{- define "garboard.metadata" -}}
+metadata:
+  name: {{ quote .Release.Name }}
+  namespace: {{ quote .Release.Namespace }}
+  labels: {{ include "garboard.labels" . }}
+{{- end }}
+
+{{- define "garboard.host" }}{{ .Release.Name }}.{{ .Release.Namespace }}.svc{{ end }}
+
+{{- define "garboard.restricted" -}}
+securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+{{- end }}
+
+{{- /* Takes (configuration, key file). A default in values.yaml would be merged into other providers' options. */}}
+{{- define "garboard.file" }}
+{{- $config := deepCopy (first .) }}
+{{- $local := dict "provider" "local" "keyFile" (print "/etc/garboard/keys/" (last .)) }}
+{{- set $config "keyService" ($config.keyService | default $local) | toYaml }}
+{{- end }}
+
+{{- define "garboard.config" }}
+{{- if .Values.encryption.enabled }}
+encryption.yaml: |
+  {{- include "garboard.file" (list .Values.encryption.config "kek") | nindent 2 }}
+{{- end }}
+{{- with .Values.backup }}
+backup.yaml: |
+  {{- include "garboard.file" (list . "backup.key") | nindent 2 }}
+{{- end }}
+{{- end }}
+
+{{- /* The Secrets that Garboard mounts. */}}
+{{- define "garboard.secrets" -}}
+store {{ eq .Values.mode "proxy" | ternary "upstream" "peer" }}
+{{- if or .Values.secrets.keys (contains "/etc/garboard/keys/" (include "garboard.config" .)) }} keys{{ end }}
+{{- end }}

@@ -1,0 +1,27 @@
+{{- /* What the schema cannot check, or cannot explain. */}}
+{{- $v := .Values }}
+{{- if not $v.image }}
+  {{- fail "image is not set: build one with bin/package, push it, and pass --set image=REGISTRY/garboard:TAG" }}
+{{- end }}
+{{- if not (regexMatch "^[a-z][a-z0-9-]{0,51}$" .Release.Name) }}
+  {{- fail "the release's name becomes a host name: use up to 52 letters, digits and dashes, with a letter first" }}
+{{- end }}
+{{- if eq $v.mode "proxy" }}
+  {{- if not $v.proxy.upstream }}
+    {{- fail "proxy.upstream is empty: list etcd's client URLs" }}
+  {{- end }}
+  {{- if or $v.backend $v.backendOptions $v.backup $v.events.enabled }}
+    {{- fail "a proxy stores nothing: remove backend, backendOptions, backup and events" }}
+  {{- end }}
+{{- else if $v.proxy.upstream }}
+  {{- fail "proxy.upstream is set, but this mode would start an empty store: set mode=proxy" }}
+{{- end }}
+{{- if and $v.backend (not (has $v.backend (list "lmdb" "sqlite"))) (not $v.plugins) }}
+  {{- fail (printf "backend %s is not built in: use lmdb or sqlite, or add its image to plugins" $v.backend) }}
+{{- end }}
+{{- if and $v.backup (not $v.backup.store) }}
+  {{- fail "backup.store is not set: give its type and options" }}
+{{- end }}
+{{- with regexFind `(?i)"[a-z_-]*(pin|password|secret|token|(access|secret)[_-]?key)":["0-9]` (toJson (list $v.encryption.config $v.backup)) }}
+  {{- fail (printf "%s would be readable in a ConfigMap: put it in the keys Secret, and name its file in /etc/garboard/keys" (regexFind "[A-Za-z_-]+" .)) }}
+{{- end }}

@@ -1,0 +1,16 @@
+{{- if .Values.monitoring.enabled -}}
+apiVersion: monitoring.coreos.com/v1
+kind: PodMonitor
+metadata:
+  name: {{ quote .Release.Name }}
+  namespace: {{ quote .Release.Namespace }}
+  labels: {{ toJson .Values.monitoring.labels }}
+spec:
+  selector: {matchLabels: {{ include "garboard.labels" . }}}
+  podMetricsEndpoints:
+    # Alerts take a job for one cluster, and etcd's look for "etcd" in its name.
+    {{- range .Values.events.enabled | ternary (list "main" "events") (list "main") }}
+    - port: {{ . }}-metrics
+      relabelings: [{targetLabel: job, replacement: {{ $.Release.Namespace }}/{{ $.Release.Name }}-etcd-{{ . }}}]
+    {{- end }}
+{{- end }}

@@ -1,0 +1,8 @@
+# Three members on SQLite, with backups, monitoring and a second store for events.
+mode: cluster
+backend: sqlite
+backendOptions: {max-size-bytes: 8589934592}
+backup:
+  store: {type: s3, bucket: backups, prefix: prod, region: eu-west-1, credentialsFile: /etc/garboard/keys/s3-credentials}
+monitoring: {enabled: true}
+events: {enabled: true}
