@@ -1,0 +1,263 @@
+package io.garboard.conformance.kubernetes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
+import static org.assertj.core.api.Assertions.contentOf;
+import static org.assertj.core.api.Assumptions.assumeThat;
+
+import com.google.gson.JsonElement;
+import com.google.gson.JsonObject;
+import com.google.gson.JsonParser;
+import io.garboard.conformance.harness.Await;
+import io.garboard.conformance.harness.Binaries;
+import io.garboard.conformance.harness.Children;
+import io.garboard.conformance.harness.Etcdctl;
+import io.garboard.conformance.harness.ServerProcess;
+import io.garboard.conformance.harness.Tool;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The examples and the chart, against the API server that {@code bin/local-apiserver} starts. */
+@Tag("conformance")
+class ManifestsTest {
+
+    private static final Duration PATIENCE = Duration.ofMinutes(3);
+    private static final Path ROOT = Binaries.repositoryRoot();
+    private static final Path EXAMPLES = ROOT.resolve("examples/kubernetes");
+
+    /** Pod templates are only ever warned about. The CRD is a stand-in for the Prometheus Operator's. */
+    private static final String SETUP = """
+            apiVersion: v1
+            kind: Namespace
+            metadata:
+              name: strict
+              labels: {pod-security.kubernetes.io/enforce: restricted, pod-security.kubernetes.io/warn: restricted}
+            ---
+            apiVersion: apiextensions.k8s.io/v1
+            kind: CustomResourceDefinition
+            metadata: {name: podmonitors.monitoring.coreos.com}
+            spec:
+              group: monitoring.coreos.com
+              scope: Namespaced
+              names: {kind: PodMonitor, plural: podmonitors}
+              versions:
+                - name: v1
+                  served: true
+                  storage: true
+                  schema:
+                    openAPIV3Schema:
+                      type: object
+                      properties: {spec: {type: object, x-kubernetes-preserve-unknown-fields: true}}
+            """;
+
+    private final List<Process> servers = new ArrayList<>();
+
+    @TempDir
+    Path directory;
+
+    @AfterEach
+    void killServers() throws InterruptedException {
+        for (Process server : servers) {
+            List<ProcessHandle> descendants = server.descendants().toList();
+            descendants.forEach(ProcessHandle::destroyForcibly);
+            server.destroyForcibly().waitFor();
+            Children.remove(server);
+        }
+    }
+
+    @Test
+    void manifestsAreAcceptedAndTheSidecarServes() throws Exception {
+        assumeThat(List.of("helm", "kubectl", "kube-apiserver")).allMatch(Binaries::isInstalled);
+        Process local = startApiServer();
+        create(SETUP);
+        Await.until(PATIENCE, () -> "no PodMonitor API", () -> kubectl("api-resources")
+                .contains("PodMonitor"));
+
+        for (String mode : List.of("sidecar", "cluster", "proxy")) {
+            create(render(mode, "--values=" + EXAMPLES.resolve("values/" + mode + ".yaml")));
+        }
+        String plain = render("plain", "--set=encryption.enabled=false");
+        assertThatIOException()
+                .isThrownBy(() -> create(plain.replace("runAsNonRoot: true", ""), "--dry-run=server"))
+                .withMessageContaining("PodSecurity");
+        assertThatIOException()
+                .isThrownBy(() -> create(plain.replace("fsGroup:", "fsGrop:"), "--dry-run=server"))
+                .withMessageContaining("unknown field");
+        create(plain);
+        create(Files.readString(EXAMPLES.resolve("sidecar.yaml")));
+
+        checkSidecar("garboard", kubectl("get", "pod/garboard", "-o=jsonpath={.spec.initContainers[0]}"));
+        create(render("chart", "--set=backend=sqlite"));
+        checkSidecar("chart", kubectl("get", "sts/chart", "-o=jsonpath={.spec.template.spec.initContainers[0]}"));
+
+        List<ProcessHandle> children = local.children().toList();
+        local.destroy();
+        assertThat(local.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS)).isTrue();
+        assertThat(local.exitValue()).isZero();
+        assertThat(children).hasSize(2).noneMatch(ProcessHandle::isAlive);
+    }
+
+    @Test
+    void badValuesAreRejected() {
+        assumeThat(Binaries.isInstalled("helm")).isTrue();
+        Map.of(
+                        "image=", "bin/package",
+                        "encryptoin.enabled=true", "encryptoin",
+                        "mode=proxy", "proxy.upstream is empty",
+                        "proxy.upstream={https://etcd:2379}", "set mode=proxy",
+                        "backend=rocksdb", "add its image to plugins",
+                        "backup.store.type=s3,backup.store.secretAccessKey=hunter2", "put it in the keys Secret")
+                .forEach((values, error) -> assertThatIOException()
+                        .isThrownBy(() -> render("bad", "--set=" + values))
+                        .withMessageContaining(error)
+                        .withMessageNotContaining("hunter2"));
+    }
+
+    private Process startApiServer() throws IOException {
+        // bin/garboard might rebuild the jar under other tests.
+        Path launcher = Files.writeString(
+                directory.resolve("launcher"),
+                "#!/bin/sh\nexec '" + String.join("' '", Tool.GARBOARD.command()) + "' \"$@\"\n");
+        assertThat(launcher.toFile().setExecutable(true)).isTrue();
+        Path log = directory.resolve("local.log");
+        Process local = start(
+                log,
+                List.of(
+                        "env",
+                        "GARBOARD=" + launcher,
+                        ROOT.resolve("bin/local-apiserver").toString(),
+                        "--dir=" + directory,
+                        "--port=" + ServerProcess.somePort(),
+                        "--client-port=" + ServerProcess.somePort(),
+                        "--peer-port=" + ServerProcess.somePort()));
+        // Children would kill only the script, and orphan its servers.
+        Runtime.getRuntime().addShutdownHook(new Thread(local::destroy));
+        await(local, log, () -> Files.readString(log).contains("export KUBECONFIG="));
+        return local;
+    }
+
+    /** The script's directory has a folder for each Secret, so it stands in for /etc/garboard. */
+    private void checkSidecar(String name, String json) throws Exception {
+        JsonObject container = JsonParser.parseString(json).getAsJsonObject();
+        Map<String, String> substitutes = Map.of(
+                "/etc/garboard",
+                directory.toString(),
+                "/var/lib/garboard",
+                directory.resolve(name).toString(),
+                "$(POD_NAME)",
+                name,
+                "0.0.0.0",
+                "127.0.0.1",
+                ":2379",
+                ":" + ServerProcess.somePort(),
+                ":2380",
+                ":" + ServerProcess.somePort(),
+                ":2381",
+                ":" + ServerProcess.somePort());
+        Files.writeString(
+                Files.createDirectories(directory.resolve("config")).resolve("encryption.yaml"),
+                substitute(kubectl("get", "cm/" + name, "-o=jsonpath={.data.encryption\\.yaml}"), substitutes));
+        List<String> command = new ArrayList<>(Tool.GARBOARD.command());
+        for (JsonElement argument : container.getAsJsonArray("args")) {
+            command.add(substitute(argument.getAsString(), substitutes));
+        }
+        Path log = directory.resolve(name + "-sidecar.log");
+        Process sidecar = start(log, command);
+        Children.add(sidecar);
+        HttpClient client = HttpClient.newHttpClient();
+        for (String probe : List.of("startupProbe", "livenessProbe", "readinessProbe")) {
+            JsonObject get = container.getAsJsonObject(probe).getAsJsonObject("httpGet");
+            String url = "http://127.0.0.1:" + get.get("port") + get.get("path").getAsString();
+            await(sidecar, log, () -> isOk(client, substitute(url, substitutes)));
+        }
+        Etcdctl.Result put = new Etcdctl(substitute("https://127.0.0.1:2379", substitutes))
+                .insist(
+                        "--cacert=" + directory.resolve("store/ca.crt"),
+                        "--cert=" + directory.resolve("store/tls.crt"),
+                        "--key=" + directory.resolve("store/tls.key"),
+                        "put",
+                        "/registry/secrets/a",
+                        "b");
+        assertThat(put.out()).as(put.err()).isEqualTo("OK\n");
+    }
+
+    /** In one pass, because a free port may begin with 2380. */
+    private static String substitute(String text, Map<String, String> substitutes) {
+        return Pattern.compile("\\Q" + String.join("\\E|\\Q", substitutes.keySet()) + "\\E")
+                .matcher(text)
+                .replaceAll(match -> Objects.requireNonNull(substitutes.get(match.group())));
+    }
+
+    private static boolean isOk(HttpClient client, String url) throws InterruptedException {
+        HttpRequest request =
+                HttpRequest.newBuilder(URI.create(url)).timeout(PATIENCE).build();
+        try {
+            return client.send(request, BodyHandlers.discarding()).statusCode() == 200;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    private Process start(Path log, List<String> command) throws IOException {
+        Process server = new ProcessBuilder(command)
+                .redirectErrorStream(true)
+                .redirectOutput(log.toFile())
+                .start();
+        servers.add(server);
+        return server;
+    }
+
+    private static void await(Process server, Path log, Callable<Boolean> isReady) {
+        Await.until(PATIENCE, () -> contentOf(log.toFile()), () -> !server.isAlive() || isReady.call());
+        assertThat(server.isAlive()).as(() -> contentOf(log.toFile())).isTrue();
+    }
+
+    private String render(String release, String values) throws IOException, InterruptedException {
+        String chart = ROOT.resolve("deploy/chart").toString();
+        return run(
+                List.of("helm", "template", release, chart, "--kube-version=1.34.0", "--set=image=garboard:1"), values);
+    }
+
+    private void create(String manifest, String... flags) throws IOException, InterruptedException {
+        Path file = Files.writeString(directory.resolve("manifest.yaml"), manifest);
+        run(List.of("kubectl", "create", "--validate=strict", "--warnings-as-errors", "--filename=" + file), flags);
+    }
+
+    private String kubectl(String... arguments) throws IOException, InterruptedException {
+        return run(List.of("kubectl"), arguments);
+    }
+
+    private String run(List<String> start, String... arguments) throws IOException, InterruptedException {
+        List<String> command = new ArrayList<>(start);
+        command.addAll(List.of(arguments));
+        command.addAll(List.of("--namespace=strict", "--kubeconfig=" + directory.resolve("kubeconfig")));
+        Path out = directory.resolve("out");
+        Path err = directory.resolve("err");
+        ProcessBuilder builder =
+                new ProcessBuilder(command).redirectOutput(out.toFile()).redirectError(err.toFile());
+        builder.environment().put("HOME", directory.toString());
+        Process process = builder.start();
+        if (!process.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS) || process.exitValue() != 0) {
+            process.destroyForcibly();
+            throw new IOException(start + " failed: " + Files.readString(err));
+        }
+        return Files.readString(out);
+    }
+}
