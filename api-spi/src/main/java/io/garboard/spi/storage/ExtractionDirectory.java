@@ -28,9 +28,18 @@ public final class ExtractionDirectory implements AutoCloseable {
      * @throws IOException if the system would load a library from neither; says what to do
      */
     public static ExtractionDirectory create(Path storageDirectory) throws IOException {
+        return create(storageDirectory, ROOM_BYTES);
+    }
+
+    /**
+     * Like {@link #create(Path)}, for a library of more than 8 MiB.
+     *
+     * @param freeBytesMin with less free space, the storage directory counts as full
+     */
+    public static ExtractionDirectory create(Path storageDirectory, long freeBytesMin) throws IOException {
         ExtractionDirectory inStorage = new ExtractionDirectory(storageDirectory.resolve(NAME));
         inStorage.close();
-        if (Files.getFileStore(storageDirectory).getUsableSpace() >= ROOM_BYTES) {
+        if (Files.getFileStore(storageDirectory).getUsableSpace() >= freeBytesMin) {
             Files.createDirectory(inStorage.path);
             if (allowsExecution(inStorage.path)) {
                 return inStorage;

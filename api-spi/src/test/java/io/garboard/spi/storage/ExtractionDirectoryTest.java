@@ -14,6 +14,14 @@ class ExtractionDirectoryTest {
     Path storage;
 
     @Test
+    void libraryThatDoesNotFitGoesElsewhere(@TempDir Path small) throws Exception {
+        try (ExtractionDirectory directory = ExtractionDirectory.create(small, Long.MAX_VALUE)) {
+            assertThat(directory.path()).isEmptyDirectory();
+            assertThat(small).isEmptyDirectory();
+        }
+    }
+
+    @Test
     void isGoneWithWhatWasExtracted() throws Exception {
         try (ExtractionDirectory directory = ExtractionDirectory.create(storage)) {
             assertThat(directory.path()).hasParent(storage).isEmptyDirectory();
