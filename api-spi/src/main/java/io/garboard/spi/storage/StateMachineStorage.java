@@ -63,9 +63,16 @@ public interface StateMachineStorage extends AutoCloseable {
      * directory is rubbish that does not open as if it were whole ({@link EngineMarker#mark} it last), and the storage
      * itself is unharmed.
      *
-     * @throws StorageException FULL if the target has no room, REFUSED if the directory is not empty
+     * <p>Optional: the server takes snapshots through views, and does not call this.
+     *
+     * @throws StorageException FULL if the target has no room, REFUSED if the directory is not empty or the backend does
+     *     not implement this
      */
-    void copyTo(Path targetDirectory) throws StorageException;
+    default void copyTo(Path targetDirectory) throws StorageException {
+        throw new StorageException(
+                StorageException.Kind.REFUSED,
+                "this backend cannot copy its files to " + targetDirectory + ": take a snapshot instead");
+    }
 
     /** How much room it takes. Cheap: called every second, and before every write when a quota is near. */
     StorageSize size() throws StorageException;
