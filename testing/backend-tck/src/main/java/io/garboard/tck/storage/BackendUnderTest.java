@@ -5,10 +5,12 @@ import io.garboard.spi.storage.StateMachineStorageProvider;
 import io.garboard.spi.storage.StorageConfig;
 import io.garboard.spi.storage.StorageException;
 import io.garboard.spi.storage.Table;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Assumptions;
 
 /** What a backend's test class said of the backend. */
 record BackendUnderTest(
@@ -17,7 +19,19 @@ record BackendUnderTest(
         Map<String, String> options,
         Map<String, String> badOptionValues,
         Fullness fullness,
-        boolean detectsBitFlips) {
+        boolean detectsBitFlips,
+        boolean supportsCopy,
+        FileChoice mainFile,
+        FileChoice headerFile) {
+
+    /** Picks a file of a closed storage. */
+    interface FileChoice {
+        Path in(Path directory) throws IOException;
+    }
+
+    void assumeCopy() {
+        Assumptions.assumeTrue(supportsCopy, "the backend does not implement copyTo");
+    }
 
     StateMachineStorage open(Path directory, List<Table> tables) throws StorageException {
         return open(directory, tables, Map.of());

@@ -49,7 +49,9 @@ abstract class CloseRules extends Rules {
         assertIllegal(storage::sync);
         assertIllegal(storage::size);
         assertIllegal(() -> storage.reclaimSpace(1 << 20));
-        assertIllegal(() -> storage.copyTo(directory("copy")));
+        if (backend.supportsCopy()) {
+            assertIllegal(() -> storage.copyTo(directory("copy")));
+        }
     }
 
     @Test

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** 7xx: copies of a storage in use. */
@@ -22,6 +23,11 @@ abstract class CopyRules extends Rules {
 
     CopyRules(BackendUnderTest backend) {
         super(backend);
+    }
+
+    @BeforeEach
+    void assumeCopy() {
+        backend.assumeCopy();
     }
 
     @Test

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * 90x: damaged files. The "main file" is the largest in the directory after a clean close. Damaged storages are read in a
+ * 90x: damaged files. The backend's test picks the files, after a clean close. Damaged storages are read in a
  * child process, so that a crash of the JVM or a hang is a failed rule and no more.
  */
 abstract class DamageRules extends Rules {
@@ -47,28 +47,31 @@ abstract class DamageRules extends Rules {
 
     @Test
     void rule_901_an_undamaged_copy_of_the_files_opens() throws Exception {
-        copies.add("undamaged", file -> {});
+        copies.add("undamaged", backend.mainFile(), file -> {});
         copies.assertOutcomes(backend, temporary, "INTACT");
     }
 
     @Test
     void rule_902_a_destroyed_header_is_found_at_open() throws Exception {
-        copies.add("zeros", file -> file.overwrite(0, new byte[HEADER_BYTES]));
-        copies.add("ones", file -> file.overwrite(0, filled(HEADER_BYTES, 0xff)));
+        copies.add("zeros", backend.headerFile(), file -> file.overwrite(0, new byte[HEADER_BYTES]));
+        copies.add("ones", backend.headerFile(), file -> file.overwrite(0, filled(HEADER_BYTES, 0xff)));
         SplittableRandom random = new SplittableRandom(902);
         for (int i = 0; i < 4; i++) {
-            copies.add("random" + i, file -> file.overwrite(0, Seeds.bytes(random, HEADER_BYTES)));
+            copies.add(
+                    "random" + i, backend.headerFile(), file -> file.overwrite(0, Seeds.bytes(random, HEADER_BYTES)));
         }
         copies.assertOutcomes(backend, temporary, "CORRUPT-AT-OPEN .*" + "damaged/.*");
     }
 
     @Test
     void rule_903_a_file_cut_short_is_found() throws Exception {
-        copies.add("half", file -> file.truncate(file.size() / 2));
-        copies.add("quarter", file -> file.truncate(file.size() / 4));
-        copies.add("thousandth", file -> file.truncate(file.size() / 1000));
-        copies.add("most", file -> file.truncate(file.size() * 9 / 10));
-        copies.add("odd", file -> file.truncate(file.size() / 2 + 333));
+        copies.add("half", backend.mainFile(), file -> file.truncate(file.size() / 2));
+        copies.add("quarter", backend.mainFile(), file -> file.truncate(file.size() / 4));
+        copies.add("thousandth", backend.mainFile(), file -> file.truncate(file.size() / 1000));
+        copies.add("most", backend.mainFile(), file -> file.truncate(file.size() * 9 / 10));
+        copies.add("odd", backend.mainFile(), file -> file.truncate(file.size() / 2 + 333));
+        copies.add("headerHalf", backend.headerFile(), file -> file.truncate(file.size() / 2));
+        copies.add("headerMost", backend.headerFile(), file -> file.truncate(file.size() * 9 / 10));
         copies.assertOutcomes(backend, temporary, UNHARMED_OR_CORRUPT);
     }
 
@@ -76,7 +79,7 @@ abstract class DamageRules extends Rules {
     void rule_904_a_flipped_bit_is_found_or_at_least_does_no_more_than_change_a_value() throws Exception {
         SplittableRandom random = new SplittableRandom(904);
         for (int i = 0; i < 30; i++) {
-            copies.add("flip" + i, file -> file.flip(position(file, random), random.nextInt(8)));
+            copies.add("flip" + i, backend.mainFile(), file -> file.flip(position(file, random), random.nextInt(8)));
         }
         copies.assertOutcomes(backend, temporary, backend.detectsBitFlips() ? UNHARMED_OR_CORRUPT : harmless());
     }
@@ -85,8 +88,11 @@ abstract class DamageRules extends Rules {
     void rule_905_an_overwritten_piece_is_found_or_at_least_does_no_more_than_change_a_value() throws Exception {
         SplittableRandom random = new SplittableRandom(905);
         for (int i = 0; i < 10; i++) {
-            copies.add("zeros" + i, file -> file.overwrite(position(file, random), new byte[48]));
-            copies.add("random" + i, file -> file.overwrite(position(file, random), Seeds.bytes(random, 48)));
+            copies.add("zeros" + i, backend.mainFile(), file -> file.overwrite(position(file, random), new byte[48]));
+            copies.add(
+                    "random" + i,
+                    backend.mainFile(),
+                    file -> file.overwrite(position(file, random), Seeds.bytes(random, 48)));
         }
         copies.assertOutcomes(backend, temporary, backend.detectsBitFlips() ? UNHARMED_OR_CORRUPT : harmless());
     }
@@ -127,7 +133,7 @@ abstract class DamageRules extends Rules {
     @Test
     void rule_907_a_failed_open_gives_the_directory_up() throws Exception {
         Path directory = directory("storage");
-        DamagedFile main = DamagedFile.largestIn(directory);
+        DamagedFile main = new DamagedFile(backend.headerFile().in(directory));
         byte[] whole = Files.readAllBytes(main.path());
         main.overwrite(0, filled(HEADER_BYTES, 0xff));
         for (int i = 0; i < 3; i++) {

@@ -11,7 +11,7 @@ import org.assertj.core.api.Assertions;
 /** Copies of a closed storage's files, each damaged in another way, and read by one child process. */
 final class DamagedCopies {
 
-    /** What is done to the main file. */
+    /** What is done to a file. */
     interface Damage {
         void apply(DamagedFile file) throws Exception;
     }
@@ -27,14 +27,14 @@ final class DamagedCopies {
         this.digest = digest;
     }
 
-    void add(String name, Damage damage) throws Exception {
-        Path copy = Files.createDirectory(parent.resolve(name));
-        try (Stream<Path> files = Files.list(original)) {
+    void add(String name, BackendUnderTest.FileChoice target, Damage damage) throws Exception {
+        Path copy = parent.resolve(name);
+        try (Stream<Path> files = Files.walk(original)) {
             for (Path file : (Iterable<Path>) files::iterator) {
-                Files.copy(file, copy.resolve(file.getFileName()));
+                Files.copy(file, copy.resolve(original.relativize(file)));
             }
         }
-        damage.apply(DamagedFile.largestIn(copy));
+        damage.apply(new DamagedFile(target.in(copy)));
         names.add(name);
     }
 

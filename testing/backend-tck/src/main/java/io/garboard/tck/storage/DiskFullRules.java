@@ -51,6 +51,7 @@ abstract class DiskFullRules extends Rules {
 
     @Test
     void rule_832_a_copy_onto_a_full_disk_fails_and_the_storage_is_unharmed() throws Exception {
+        backend.assumeCopy();
         try (SmallDisk disk = SmallDisk.mount(directory("disk"))) {
             StateMachineStorage storage = open();
             Model model = new Model();

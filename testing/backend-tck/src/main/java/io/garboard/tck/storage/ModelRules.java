@@ -79,7 +79,7 @@ abstract class ModelRules extends Rules {
                 storage.sync();
             } else if (kind < 95) {
                 storage.reclaimSpace(1L << random.nextInt(24));
-            } else if (kind < 98) {
+            } else if (kind < 98 || !backend.supportsCopy()) {
                 releaseViews();
                 reopen(directory);
             } else {

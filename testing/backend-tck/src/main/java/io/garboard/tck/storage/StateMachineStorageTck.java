@@ -2,6 +2,8 @@ package io.garboard.tck.storage;
 
 import io.garboard.spi.storage.StateMachineStorageProvider;
 import io.garboard.spi.storage.StorageOption;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Nested;
@@ -49,9 +51,32 @@ public abstract class StateMachineStorageTck {
         return provider().options().stream().collect(Collectors.toMap(StorageOption::name, option -> "~ no value ~"));
     }
 
+    /** Whether the backend implements the optional {@code copyTo}. If not, it must refuse the call. */
+    protected boolean supportsCopy() {
+        return true;
+    }
+
+    /** A file with rows of the closed storage in {@code directory}, to be corrupted. By default the largest there. */
+    protected Path mainFile(Path directory) throws IOException {
+        return DamagedFile.largestIn(directory).path();
+    }
+
+    /** The file whose start the engine validates when it opens, such as a manifest. By default {@link #mainFile}. */
+    protected Path headerFile(Path directory) throws IOException {
+        return mainFile(directory);
+    }
+
     private BackendUnderTest backend() {
         return new BackendUnderTest(
-                getClass(), provider(), options(), badOptionValues(), fullness(), detectsBitFlips());
+                getClass(),
+                provider(),
+                options(),
+                badOptionValues(),
+                fullness(),
+                detectsBitFlips(),
+                supportsCopy(),
+                this::mainFile,
+                this::headerFile);
     }
 
     @Nested

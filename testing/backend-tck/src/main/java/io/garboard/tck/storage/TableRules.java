@@ -84,12 +84,18 @@ abstract class TableRules extends Rules {
         Path copy = directory("copy");
         StateMachineStorage second = open(directory, List.of(LOG));
         writeAndDelete(second);
-        second.copyTo(copy);
+        if (backend.supportsCopy()) {
+            second.copyTo(copy);
+        } else {
+            assertFails(StorageException.Kind.REFUSED, () -> second.copyTo(copy));
+        }
         reclaimAll(second);
         second.close();
 
         assertThat(get(open(directory), OTHER, "k")).isEqualTo("v");
-        assertThat(get(open(copy), OTHER, "k")).isEqualTo("v");
+        if (backend.supportsCopy()) {
+            assertThat(get(open(copy), OTHER, "k")).isEqualTo("v");
+        }
     }
 
     private static void writeAndDelete(StateMachineStorage storage) throws StorageException {
