@@ -1,0 +1,27 @@
+package com.example.garboard.rocksdb;
+
+import io.garboard.spi.storage.Table;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+
+/** All tables share one column family, so a flush is atomic. A stored key is the table's name, a 0, and the key. */
+final class Keys {
+
+    private Keys() {}
+
+    static byte[] encode(Table table, byte[] key) {
+        byte[] name = table.name().getBytes(StandardCharsets.US_ASCII);
+        byte[] stored = Arrays.copyOf(name, name.length + 1 + key.length);
+        System.arraycopy(key, 0, stored, name.length + 1, key.length);
+        return stored;
+    }
+
+    static byte[] decode(Table table, byte[] stored) {
+        return Arrays.copyOfRange(stored, table.name().length() + 1, stored.length);
+    }
+
+    /** The exclusive upper bound of the table's keys. */
+    static byte[] end(Table table) {
+        return (table.name() + "\1").getBytes(StandardCharsets.US_ASCII);
+    }
+}
