@@ -38,6 +38,14 @@ record ProcessLife(LoggingConfig logging, Start start) {
         } catch (StartException | ConfigException e) {
             shutdown.disarm();
             return failed(e);
+        } catch (RuntimeException | Error e) {
+            // The shutdown hook would take the JVM's exit for a signal, and report success.
+            shutdown.disarm();
+            log.error(
+                    "cannot start: unexpected error. If it is in a plug-in, check that it was built for this release",
+                    e);
+            LoggingSetup.stop();
+            return ExitCode.START_FAILED;
         }
     }
 

@@ -71,6 +71,16 @@ class ServerProcessTest {
     }
 
     @Test
+    void aPlugInThatDoesNotLinkFailsTheStart() throws Exception {
+        ServerConfig config = ConfigLoader.validate(ConfigLoader.parse(List.of("--log-outputs=" + log()), Map.of()));
+        ProcessLife life = new ProcessLife(config.logging(), shutdown -> {
+            throw new NoSuchMethodError("create");
+        });
+        assertThat(life.run()).isEqualTo(ExitCode.START_FAILED);
+        assertThat(Files.readString(log())).contains("cannot start", "NoSuchMethodError");
+    }
+
+    @Test
     void saysThatItIsReadyAndGivesEverythingBack() throws Exception {
         assertThat(rehearse(working)).isEqualTo(ExitCode.OK);
         assertThat(events).containsExactly("start lmdb", "rehearsal at [http://127.0.0.1:4711]", "close");
