@@ -47,10 +47,12 @@ class CommandLineTest {
                     "del c",
                     "put c 2",
                     "user add root --new-user-password=" + password,
-                    "user add system:admin --new-user-password=other", "user grant-role system:admin root", "auth enable")) {
+                    "user add system:admin --new-user-password=other",
+                    "user grant-role system:admin root",
+                    "auth enable")) {
                 etcdctl(line);
             }
-json("snapshot save saved.db --user=system:admin --password=other");
+            json("snapshot save saved.db --user=system:admin --password=other");
             assertThat(error("snapshot save saved.db")).contains("give --user");
             variables.putAll(Map.of("USER", "root", "PASSWORD", password));
             json("snapshot save saved.db");

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** One data directory under a running control plane: etcd, then Garboard, then encryption, then another backend. */
+/** One data directory under a running control plane: etcd, then Garboard, then encryption, then two more backends. */
 @Tag("conformance")
 class SidecarLifeTest {
     @Test
@@ -23,12 +23,18 @@ class SidecarLifeTest {
         assumeThat(ControlPlane.isInstalled() && Binaries.isInstalled("kubectl"))
                 .as("a control plane and kubectl on the PATH")
                 .isTrue();
+        Path plugins = Binaries.repositoryRoot().resolve("examples/backend-rocksdb/target/plugins");
+        assumeThat(plugins).as("built by examples/backend-rocksdb/verify").exists();
         Certificates tls = new Certificates(directory);
         tls.sign("server");
         EncryptionFiles keys = new EncryptionFiles(directory);
         keys.configure(List.of("/registry/secrets/"));
         List<String> urls = List.of("https://127.0.0.1:" + ServerProcess.somePort());
-        List<List<String>> steps = List.of(List.of(), List.of(keys.flag()), List.of(keys.flag(), "--backend=sqlite"));
+        List<List<String>> steps = List.of(
+                List.of(),
+                List.of(keys.flag()),
+                List.of(keys.flag(), "--backend=sqlite"),
+                List.of(keys.flag(), "--backend=rocksdb", "--plugin-dir=" + plugins));
         try (ServerProcess store = ServerProcess.launch(
                         ServerKind.ETCD,
                         urls,
@@ -51,7 +57,11 @@ class SidecarLifeTest {
                         .contains("name: " + name)
                         .isEqualTo(before);
             }
-            assertThat(store.log()).contains("imported etcd's data", "converted the backend to sqlite");
+            assertThat(store.log())
+                    .contains(
+                            "imported etcd's data",
+                            "converted the backend to sqlite",
+                            "converted the backend to rocksdb");
         }
     }
 }
