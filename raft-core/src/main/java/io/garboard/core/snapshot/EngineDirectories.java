@@ -53,7 +53,7 @@ public final class EngineDirectories implements EngineSlots {
         this.snapshots = snapshots;
     }
 
-    private Path path(Slot slot) {
+    public Path path(Slot slot) {
         return switch (slot) {
             case CURRENT -> current;
             case NEXT -> snapshots.resolve("engine.next");

@@ -84,8 +84,9 @@ final class ConfigFile {
         Path now = workingDirectory.resolve(
                 flags.string("data-dir").isEmpty() ? flags.string("name") + ".garboard" : flags.string("data-dir"));
         if (Files.exists(before.resolve("member"))
-                && !Files.exists(now.resolve("member").resolve("storage"))
-                && !before.equals(now)) {
+                && !before.toAbsolutePath()
+                        .normalize()
+                        .equals(now.toAbsolutePath().normalize())) {
             throw new ConfigException(
                     "the configuration file names the data directory " + now + ", but earlier releases read it as "
                             + before + ", which holds data: add a top-level data-dir key with the one to use");

@@ -9,6 +9,7 @@ import io.garboard.server.flags.FlagException;
 import io.garboard.server.flags.FlagValues;
 import io.garboard.server.flags.GoFlagParser;
 import io.garboard.server.flags.ServerFlags;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -178,6 +179,17 @@ public final class ConfigLoader {
         if (name.isEmpty() || name.contains("/") || name.startsWith(".")) {
             throw new ConfigException("--name \"" + name + "\" gives no usable default for --data-dir: set it");
         }
-        return Path.of(name + ".garboard");
+        return defaultDataDir(Path.of(""), name);
+    }
+
+    /** With etcd's flags and none for the directory, the member would start empty beside etcd's data. */
+    static Path defaultDataDir(Path workingDirectory, String name) throws ConfigException {
+        Path own = workingDirectory.resolve(name + ".garboard");
+        Path etcd = workingDirectory.resolve(name + ".etcd");
+        if (Files.exists(etcd.resolve("member")) && !Files.exists(own.resolve("member"))) {
+            throw new ConfigException("etcd's default data directory is here: give --data-dir " + etcd
+                    + " to use its data, or --data-dir " + own + " to start empty");
+        }
+        return own;
     }
 }

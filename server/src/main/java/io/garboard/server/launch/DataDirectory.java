@@ -39,6 +39,9 @@ public final class DataDirectory implements AutoCloseable {
     private static final String NEW_HISTORY = "NEW-HISTORY";
     private static final String BACKUP = "backup";
 
+    /** Where etcd's member is for the moment in which an import replaces it. */
+    public static final String IMPORTING = "member.importing";
+
     private final Path root;
     private final Path wal;
     private final FileChannel lockFile;
@@ -166,7 +169,7 @@ public final class DataDirectory implements AutoCloseable {
      */
     public static Unfinished prepare(Path root, @Nullable Path walDir) throws IOException {
 
-        if (Files.exists(root.resolve("member"))) {
+        if (Files.exists(root.resolve("member")) || Files.exists(root.resolve(IMPORTING))) {
             throw new IOException("data-dir \"" + root + "\" not empty or could not be read");
         }
         if (walDir != null && !isEmpty(walDir)) {
@@ -187,7 +190,7 @@ public final class DataDirectory implements AutoCloseable {
         return new Unfinished(root, made, wal);
     }
 
-    private static boolean isEmpty(Path directory) throws IOException {
+    public static boolean isEmpty(Path directory) throws IOException {
         if (!Files.isDirectory(directory)) {
             return !Files.exists(directory);
         }
@@ -213,7 +216,8 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     private static void refuseEtcd(Path root, Path member) throws StartException {
-        if (Files.exists(member.resolve("snap").resolve("db")) && !isGarboards(root)) {
+        if ((Files.exists(member.resolve("snap").resolve("db")) && !isGarboards(root))
+                || Files.exists(root.resolve(IMPORTING))) {
             throw new StartException(
                     "data directory " + root + " was written by etcd: start garboard server on it to import it");
         }

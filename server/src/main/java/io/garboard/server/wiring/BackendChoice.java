@@ -30,14 +30,19 @@ final class BackendChoice {
     /** Null if the directory is new. Finishes interrupted renames first: until then the engine may lie elsewhere. */
     static @Nullable StateMachineStorageProvider current(DataDirectory data, BackendCatalog catalog)
             throws IOException {
-        EngineSlots slots = slots(data, directory -> {
+        EngineDirectories slots = slots(data, directory -> {
             throw new IllegalStateException("recovery opens no engine");
         });
         EngineConversion.recover(slots);
         new EngineInstaller(slots, new FileDisk(), data.snapshots()).recover();
         String owner;
         try {
-            owner = EngineMarker.owner(data.storage()).orElse(null);
+            // At the start of a rebuild, the corrupt engine is the only one.
+            owner = EngineMarker.owner(slots.path(
+                            slots.isUsed(EngineSlots.Slot.CURRENT)
+                                    ? EngineSlots.Slot.CURRENT
+                                    : EngineSlots.Slot.PREVIOUS))
+                    .orElse(null);
         } catch (CharacterCodingException e) {
             // Opening the engine reports this as corruption, which a cluster repairs.
             return null;
@@ -81,7 +86,7 @@ final class BackendChoice {
                 TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began));
     }
 
-    private static EngineSlots slots(DataDirectory data, EngineDirectories.Factory factory) {
+    private static EngineDirectories slots(DataDirectory data, EngineDirectories.Factory factory) {
         return new EngineDirectories(factory, data.storage(), data.snapshots());
     }
 }

@@ -28,6 +28,9 @@ import org.slf4j.LoggerFactory;
 final class EtcdImport {
     private static final Logger LOG = LoggerFactory.getLogger(EtcdImport.class);
     private static final String ASIDE = "etcd-before-import";
+    /** Tells the imported member from one that another process has created in its place. */
+    private static final String IMPORTED = "IMPORTED";
+
     private static final int PROGRESS_SHIFT = 28;
 
     private final ServerConfig config;
@@ -39,7 +42,7 @@ final class EtcdImport {
         this.config = config;
         this.root = config.dataDir();
         this.member = root.resolve("member");
-        this.importing = root.resolve("member.importing");
+        this.importing = root.resolve(DataDirectory.IMPORTING);
     }
 
     void recover() throws IOException {
@@ -48,7 +51,7 @@ final class EtcdImport {
         }
         if (!Files.exists(member)) {
             rename(importing, member);
-        } else if (DataDirectory.isGarboards(root)) {
+        } else if (Files.exists(member.resolve(IMPORTED))) {
             Path aside = root.resolve(ASIDE);
             for (int i = 2; Files.exists(aside); i++) {
                 aside = root.resolve(ASIDE + "-" + i);
@@ -58,19 +61,31 @@ final class EtcdImport {
                     "etcd's files are kept in {}. They are not encrypted or updated: delete them once you have a backup",
                     aside);
         } else {
-            throw new IOException("an etcd was started during an interrupted import. The original data is in "
+            throw new IOException("another server was started during an interrupted import. The original data is in "
                     + importing + ": move " + member + " away, and restart");
         }
     }
 
-    /** @throws IOException if etcd's and Garboard's data are mixed */
+    /** @throws IOException if etcd's data is incomplete, or mixed with Garboard's */
     boolean isDue() throws IOException {
-        Path database = member.resolve("snap").resolve("db");
-        if (!Files.exists(database) || !DataDirectory.isGarboards(root)) {
-            return Files.exists(database);
+        if (DataDirectory.isGarboards(root)) {
+            refuseMixed(root);
+            return false;
         }
+        Path database = member.resolve("snap").resolve("db");
+        if (!Files.exists(database) && !DataDirectory.isEmpty(member.resolve("wal"))) {
+            throw new IOException(
+                    member + " has a WAL, but neither etcd's snap/db nor Garboard's storage: put back what is missing");
+        }
+        return Files.exists(database);
+    }
+
+    /** For a directory that Garboard has written. */
+    static void refuseMixed(Path root) throws IOException {
+        Path member = root.resolve("member");
+        Path database = member.resolve("snap").resolve("db");
         // An etcd that fails on Garboard's WAL, as after kubeadm upgrade, leaves an empty database.
-        if (Files.size(database) > 0) {
+        if (Files.exists(database) && Files.size(database) > 0) {
             try (SavedState stray = SavedState.open(database, true)) {
                 if (stray.appliedIndex() > 0) {
                     throw new IOException(
@@ -79,7 +94,6 @@ final class EtcdImport {
                 }
             }
         }
-        return false;
     }
 
     @SuppressWarnings("try") // the lock is only held
@@ -89,6 +103,15 @@ final class EtcdImport {
                     + member.resolve("wal") + ", and start without the flag");
         }
         StoppedEtcd.lock(root).close();
+        for (Path part : List.of(member, member.resolve("wal"), member.resolve("snap"))) {
+            // The new member would silently live on another disk than etcd's.
+            if (Files.isSymbolicLink(part)
+                    || !Files.getAttribute(part, "unix:dev").equals(Files.getAttribute(root, "unix:dev"))) {
+                throw new IOException(part
+                        + " is a link or a mount point, so it cannot be imported in place: run garboard snapshot restore "
+                        + root + " --data-dir NEW-DIRECTORY");
+            }
+        }
         WalIdentity identity = StoppedEtcd.identity(root);
         ClusterMember self = soleMember(identity);
         try (SavedState state = SavedState.open(root, true);
@@ -107,6 +130,7 @@ final class EtcdImport {
                         }
                     }));
             LogBootstrap.create(made.wal(), identity, List.of(self));
+            StorageFiles.protect(Files.createFile(made.storage().resolveSibling(IMPORTED)));
             rename(member, importing);
             made.finish();
             LOG.info("imported etcd's data: revision={}", revision);

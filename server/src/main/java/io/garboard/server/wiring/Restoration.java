@@ -47,6 +47,7 @@ public final class Restoration {
      */
     public static long run(ServerConfig config, Path file, Options options, LongConsumer leftBytes) throws IOException {
         if (DataDirectory.isGarboards(file)) {
+            EtcdImport.refuseMixed(file);
             return make(config, options.bumpRevisions(), (engine, work) -> {
                 try (SavedState state = saveStopped(config, file, work.resolve("snapshot.db"))) {
                     return state.fill(engine, options.bumpRevisions(), leftBytes);

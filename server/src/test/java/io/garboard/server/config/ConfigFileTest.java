@@ -38,6 +38,15 @@ class ConfigFileTest {
     }
 
     @Test
+    void etcdsDefaultDirectoryIsNotPassedOver() throws Exception {
+        Files.createDirectories(directory.resolve("n.etcd/member"));
+        assertThatThrownBy(() -> ConfigLoader.defaultDataDir(directory, "n"))
+                .hasMessageContaining("n.etcd to use its data");
+        Files.createDirectories(directory.resolve("n.garboard/member"));
+        assertThat(ConfigLoader.defaultDataDir(directory, "n")).hasFileName("n.garboard");
+    }
+
+    @Test
     void aKeyThatWasIgnoredDoesNotStartAnEmptyMember() throws Exception {
         Files.createDirectories(directory.resolve("default.garboard/member/storage"));
         for (String yaml : List.of("<<: {data-dir: merged}", "Data-Dir: other", "Name: other")) {

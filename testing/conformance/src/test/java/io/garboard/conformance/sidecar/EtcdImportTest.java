@@ -33,6 +33,13 @@ class EtcdImportTest {
 
             // As a kill between the first two renames leaves it.
             Files.move(data.resolve("member"), data.resolve("member.importing"));
+            Files.createDirectories(data.resolve("member/storage"));
+            assertThat(refusal(server, null)).contains("interrupted import");
+            Files.move(data.resolve("member"), data.resolve("away"));
+            Files.createSymbolicLink(
+                    Files.createDirectories(second.dataDirectory()).resolve("member"),
+                    data.resolve("member.importing"));
+            assertThat(refusal(second, null)).contains("is a link or a mount point");
             start(server, null);
             assertThat(MemberState.of(server)).isEqualTo(before);
             MemberState.etcdctl(server, "put later 1");
