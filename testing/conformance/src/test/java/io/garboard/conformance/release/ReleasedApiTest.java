@@ -9,6 +9,8 @@ import japicmp.cmp.JarArchiveComparator;
 import japicmp.cmp.JarArchiveComparatorOptions;
 import japicmp.config.Options;
 import japicmp.model.JApiClass;
+import japicmp.model.JApiCompatibilityChangeType;
+import japicmp.model.JApiSemanticVersionLevel;
 import japicmp.output.stdout.StdoutOutputGenerator;
 import java.io.File;
 import java.io.IOException;
@@ -44,8 +46,11 @@ class ReleasedApiTest {
     private static String incompatibilities(Path older, Path newer) throws IOException {
         Options options = Options.newDefault();
         options.setOutputOnlyModifications(true);
-        List<JApiClass> broken = new ArrayList<>(
-                new JarArchiveComparator(JarArchiveComparatorOptions.of(options)).compare(jars(older), jars(newer)));
+        JarArchiveComparatorOptions rules = JarArchiveComparatorOptions.of(options);
+        // Compatible by JLS 13.5.7: whatever compiled against the abstract method overrides it.
+        rules.addOverrideCompatibilityChange(new JarArchiveComparatorOptions.OverrideCompatibilityChange(
+                JApiCompatibilityChangeType.METHOD_ABSTRACT_NOW_DEFAULT, true, true, JApiSemanticVersionLevel.MINOR));
+        List<JApiClass> broken = new ArrayList<>(new JarArchiveComparator(rules).compare(jars(older), jars(newer)));
         broken.removeIf(type -> type.isBinaryCompatible() && type.isSourceCompatible());
         return broken.isEmpty() ? "" : new StdoutOutputGenerator(options, broken).generate();
     }
