@@ -26,6 +26,9 @@ import org.jspecify.annotations.Nullable;
 /** Asks members on their peer ports, over connections that are made for it and closed afterwards. Thread-safe. */
 public final class RemoteMembers implements PeerDirectory {
 
+    private static final String CANNOT_MIX =
+            "etcd and Garboard members cannot mix. Move the cluster with garboard migrate --from ETCD-CLIENT-URL --save FILE (see migration.md)";
+
     private final @Nullable PeerTlsConfig tls;
 
     /** @param tls for URLs whose scheme asks for it; null for the system's trust and no certificate of one's own */
@@ -54,7 +57,12 @@ public final class RemoteMembers implements PeerDirectory {
         } finally {
             PeerClients.close(Stream.of(factory), loop);
         }
-        throw new IOException("no member answered (" + String.join("; ", failures) + ")");
+        String reasons = String.join("; ", failures);
+        // Over TLS, etcd's peer port closes an HTTP/2 connection without an answer.
+        throw new IOException("no member answered (" + reasons + ")"
+                + (reasons.contains("connection was closed")
+                        ? ". Check the peer certificates, and whether they run etcd: " + CANNOT_MIX
+                        : ""));
     }
 
     private static List<PeerEndpoint> resolve(String url, long timeoutMillis, List<String> failures) {
@@ -74,8 +82,7 @@ public final class RemoteMembers implements PeerDirectory {
     /** The peer is an etcd. */
     public static final class EtcdPeerException extends IOException {
         EtcdPeerException() {
-            super("the other members run etcd, and etcd and Garboard members cannot mix. Move the cluster with"
-                    + " garboard migrate --from ETCD-CLIENT-URL --save FILE (see migration.md)");
+            super("the other members run etcd, and " + CANNOT_MIX);
         }
     }
 
