@@ -10,7 +10,6 @@ import japicmp.cmp.JarArchiveComparatorOptions;
 import japicmp.config.Options;
 import japicmp.model.JApiClass;
 import japicmp.model.JApiCompatibilityChangeType;
-import japicmp.model.JApiSemanticVersionLevel;
 import japicmp.output.stdout.StdoutOutputGenerator;
 import java.io.File;
 import java.io.IOException;
@@ -46,11 +45,18 @@ class ReleasedApiTest {
     private static String incompatibilities(Path older, Path newer) throws IOException {
         Options options = Options.newDefault();
         options.setOutputOnlyModifications(true);
-        JarArchiveComparatorOptions rules = JarArchiveComparatorOptions.of(options);
-        // Compatible by JLS 13.5.7: whatever compiled against the abstract method overrides it.
-        rules.addOverrideCompatibilityChange(new JarArchiveComparatorOptions.OverrideCompatibilityChange(
-                JApiCompatibilityChangeType.METHOD_ABSTRACT_NOW_DEFAULT, true, true, JApiSemanticVersionLevel.MINOR));
-        List<JApiClass> broken = new ArrayList<>(new JarArchiveComparator(rules).compare(jars(older), jars(newer)));
+
+        List<JApiClass> broken = new ArrayList<>(
+                new JarArchiveComparator(JarArchiveComparatorOptions.of(options)).compare(jars(older), jars(newer)));
+        // copyTo gained a default. Compatible by JLS 13.5.7: whatever compiled against the abstract method overrides
+        // it.
+        broken.stream()
+                .filter(type -> type.getFullyQualifiedName().equals("io.garboard.spi.storage.StateMachineStorage"))
+                .flatMap(type -> type.getMethods().stream())
+                .filter(method -> method.getName().equals("copyTo"))
+                .forEach(method -> method.getCompatibilityChanges()
+                        .removeIf(
+                                change -> change.getType() == JApiCompatibilityChangeType.METHOD_ABSTRACT_NOW_DEFAULT));
         broken.removeIf(type -> type.isBinaryCompatible() && type.isSourceCompatible());
         return broken.isEmpty() ? "" : new StdoutOutputGenerator(options, broken).generate();
     }
