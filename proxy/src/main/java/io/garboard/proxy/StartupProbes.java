@@ -21,9 +21,17 @@ public final class StartupProbes implements AutoCloseable {
 
     /** @param activity the reason that readiness probes are given */
     public StartupProbes(ProxyConfig config, String activity) throws IOException {
-        if (config.metricsUrls().isEmpty()) {
-            return;
+        try {
+            if (!config.metricsUrls().isEmpty()) {
+                listen(config, activity);
+            }
+        } catch (IOException | RuntimeException e) {
+            close();
+            throw e;
         }
+    }
+
+    private void listen(ProxyConfig config, String activity) throws IOException {
         ServerBuilder builder = Server.builder()
                 .workerGroup(loop.group(), false)
                 .bossGroupFactory(EventLoops::acceptor)
@@ -50,7 +58,6 @@ public final class StartupProbes implements AutoCloseable {
         try {
             server.start().join();
         } catch (CompletionException e) {
-            close();
             throw new IOException("cannot listen on " + config.metricsUrls() + ": " + e.getCause(), e.getCause());
         }
     }
