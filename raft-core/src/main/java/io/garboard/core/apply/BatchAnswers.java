@@ -62,9 +62,7 @@ final class BatchAnswers {
         executed.forEach(PendingCommand::complete);
         executed.clear();
         if (dropped > 0 && nanoClock.getAsLong() - warnedNanos >= WARNING_NANOS) {
-            LOG.warn(
-                    "answers to transactions or deletions were too large and dropped, what these wrote was written: answers={}",
-                    dropped);
+            LOG.warn("dropped oversized Txn or DeleteRange responses; their writes were applied: answers={}", dropped);
             warnedNanos = nanoClock.getAsLong();
             dropped = 0;
         }
@@ -74,7 +72,7 @@ final class BatchAnswers {
     void replayed(long lastIndex) {
         if (unanswered > 0) {
             LOG.info(
-                    "log replayed: lastIndex={} commands={} readsLeftOut={}",
+                    "WAL replayed: lastIndex={} commands={} readsLeftOut={}",
                     lastIndex,
                     unanswered,
                     ofNobody.leftOut());

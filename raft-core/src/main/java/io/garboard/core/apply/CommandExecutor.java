@@ -133,7 +133,7 @@ final class CommandExecutor {
             case BACKUP_MARK -> Result.of(lineage.apply(command.getBackupMark()));
             case BODY_NOT_SET ->
                 throw new IllegalStateException(
-                        "the log holds a command that this version does not know: start the version that wrote it");
+                        "the WAL contains a command that this version does not know: start the version that wrote it");
         };
     }
 

@@ -143,8 +143,7 @@ public final class ReplicatedState implements StateMachine {
         try {
             return storage.hasRoom() ? applyBatch(entries) : 0;
         } catch (StorageException e) {
-            throw new IllegalStateException(
-                    "the storage engine failed while a command was applied: " + e.getMessage(), e);
+            throw new IllegalStateException("the storage engine failed while applying a command: " + e.getMessage(), e);
         }
     }
 
@@ -231,7 +230,7 @@ public final class ReplicatedState implements StateMachine {
                 input.setRecursionLimit(NESTED_MESSAGES_MAX);
                 commands.add(Command.parseFrom(input));
             } catch (IOException e) {
-                throw new IllegalStateException("the log holds a command that cannot be decoded", e);
+                throw new IllegalStateException("the WAL contains a command that cannot be decoded", e);
             }
         });
         return commands;
@@ -249,14 +248,14 @@ public final class ReplicatedState implements StateMachine {
             commitTimer.commitIfFull();
             return Math.min(nanosToStep, commitTimer.commitIfDue());
         } catch (StorageException e) {
-            throw new IllegalStateException("the storage engine failed behind the log: " + e.getMessage(), e);
+            throw new IllegalStateException("the storage engine failed in a background commit: " + e.getMessage(), e);
         }
     }
 
     @Override
     public void install(long index, long term) {
         if (snapshots == null) {
-            throw new IllegalStateException("this member takes no snapshot");
+            throw new IllegalStateException("this member cannot install snapshots");
         }
         try {
             PreparedSnapshot snapshot = snapshots.take(index, term);
@@ -283,7 +282,7 @@ public final class ReplicatedState implements StateMachine {
                     store.appliedRevision(),
                     before);
         } catch (StorageException e) {
-            throw new IllegalStateException("a snapshot could not be installed: " + e.getMessage(), e);
+            throw new IllegalStateException("failed to install snapshot: " + e.getMessage(), e);
         }
     }
 

@@ -53,7 +53,8 @@ final class AuthChanges {
             case REVOKE_PERMISSION -> changes.revoke(change.getRevokePermission());
             case CHANGE_NOT_SET ->
                 throw new IllegalStateException(
-                        "the log holds a change of users that this version does not know: start the version that wrote it");
+                        "the WAL contains a change of users that this version does not know: start the"
+                                + " version that wrote it");
         };
     }
 

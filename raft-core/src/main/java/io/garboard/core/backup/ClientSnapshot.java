@@ -239,7 +239,7 @@ final class ClientSnapshot implements SnapshotStream {
                 isMore = reading != null && readOneTurn(reading);
             }
         } catch (StorageException e) {
-            LOG.error("a snapshot for a client was broken off: {}", e.getMessage());
+            LOG.error("failed to send snapshot to client: {}", e.getMessage());
             error = EtcdError.STOPPED;
             if (e.kind() == StorageException.Kind.CORRUPT) {
                 faults.halt("the storage engine failed in a read: " + e.getMessage(), e);
@@ -247,7 +247,7 @@ final class ClientSnapshot implements SnapshotStream {
         } catch (EngineReplacedException e) {
             error = EtcdError.STOPPED;
         } catch (IOException | RuntimeException e) {
-            LOG.error("a snapshot for a client was broken off", e);
+            LOG.error("failed to send snapshot to client", e);
             error = EtcdError.STOPPED;
         }
         stopped();

@@ -212,7 +212,7 @@ public final class Restore {
                 next = null;
             }
             if (whole == null) {
-                throw new IOException("what was saved first goes beyond revision " + toRevision);
+                throw new IOException("the base snapshot is newer than revision " + toRevision);
             }
             putUnversioned(loader, whole, next == null ? whole : next);
         } finally {

@@ -87,8 +87,9 @@ public final class SavedState implements Closeable {
         try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
             long left = channel.size() - DIGEST_BYTES;
             if (left < 0 || channel.size() % PAGE_MULTIPLE != DIGEST_BYTES) {
-                throw new IOException(path + " has no hash at its end: it has been cut off, or was copied from a data"
-                        + " directory; then give --skip-hash-check");
+                throw new IOException(
+                        path + " has no hash at its end: it is truncated, or was copied from a data directory; in"
+                                + " that case use --skip-hash-check");
             }
             MessageDigest sha256 = PagePieces.sha256();
             ByteBuffer buffer = ByteBuffer.allocate(PIECE_BYTES);
@@ -96,7 +97,7 @@ public final class SavedState implements Closeable {
                 buffer.clear().limit((int) Math.min(left, PIECE_BYTES));
                 int length = channel.read(buffer);
                 if (length < 0) {
-                    throw new IOException(path + " is being cut off while it is read");
+                    throw new IOException(path + " was truncated while being read");
                 }
                 sha256.update(buffer.flip());
                 left -= length;
@@ -106,7 +107,7 @@ public final class SavedState implements Closeable {
                 // The rest of it.
             }
             if (!MessageDigest.isEqual(sha256.digest(), expected.array())) {
-                throw new IOException(path + " has changed since it was saved: its hash differs");
+                throw new IOException(path + " is corrupt: hash mismatch");
             }
         }
     }
@@ -157,12 +158,12 @@ public final class SavedState implements Closeable {
     private long revision(KeyValueRow fields, byte[] key, byte[] value) throws IOException {
         try {
             if (key.length != REVISION_BYTES && !Revision.isTombstone(key)) {
-                throw new IOException(path + " is damaged: a row's key is no revision");
+                throw new IOException(path + " is corrupt: a row's key is not a revision");
             }
             fields.read(value);
             return Revision.mainOf(key);
         } catch (StorageException e) {
-            throw new IOException(path + " is damaged: the row of revision " + Revision.mainOf(key) + " is none", e);
+            throw new IOException(path + " is corrupt: the row of revision " + Revision.mainOf(key) + " is invalid", e);
         }
     }
 

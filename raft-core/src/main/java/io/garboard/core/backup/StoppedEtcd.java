@@ -48,17 +48,16 @@ public final class StoppedEtcd {
     static Path database(Path directory) throws IOException {
         Path database = directory.resolve("member").resolve("snap").resolve("db");
         if (!Files.isRegularFile(database)) {
-            throw new IOException(
-                    directory + " is no data directory of an etcd, nor a file that snapshot save has made");
+            throw new IOException(directory + " is neither an etcd data directory nor a snapshot file");
         }
         if (isLocked(database)) {
-            throw new IOException("an etcd runs in " + directory + ": stop it first, or use snapshot save");
+            throw new IOException("etcd is running in " + directory + ": stop it first, or use snapshot save");
         }
         long applied = applied(database);
         long needed = lastChange(directory.resolve("member").resolve("wal"));
         if (needed > applied) {
             throw new IOException("the database in " + directory + " has entries up to " + applied + " of " + needed
-                    + ", since its etcd was not stopped in order: start it once more, and stop it with SIGTERM");
+                    + ", because etcd was not shut down cleanly: start it once more, and stop it with SIGTERM");
         }
         return database;
     }
@@ -71,7 +70,7 @@ public final class StoppedEtcd {
         FileChannel segment = FileChannel.open(newestSegment(directory), StandardOpenOption.WRITE);
         if (segment.tryLock() == null) {
             segment.close();
-            throw new IOException("an etcd runs in " + directory + ": stop it first");
+            throw new IOException("etcd is running in " + directory + ": stop it first");
         }
         return segment;
     }
@@ -87,7 +86,7 @@ public final class StoppedEtcd {
                 return new WalIdentity(number(ids, 2), number(ids, 1));
             }
         }
-        throw new IOException(segment + " is not a WAL segment of etcd's");
+        throw new IOException(segment + " is not an etcd WAL segment");
     }
 
     private static long number(UnknownFieldSet fields, int field) {

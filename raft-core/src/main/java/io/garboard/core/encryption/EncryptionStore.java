@@ -40,7 +40,7 @@ public final class EncryptionStore {
         try {
             publish(row == null ? EncryptionState.getDefaultInstance() : EncryptionState.parseFrom(row));
         } catch (InvalidProtocolBufferException e) {
-            throw new StorageException(Kind.CORRUPT, "the state of encryption cannot be decoded", e);
+            throw new StorageException(Kind.CORRUPT, "the encryption state cannot be decoded", e);
         }
     }
 

@@ -81,7 +81,7 @@ final class CorruptionMonitor {
 
             @Override
             public void fail(EtcdError error) {
-                LOG.warn("{} could not be done: {}", why, error.text());
+                LOG.warn("{} failed: {}", why, error.text());
                 failed.run();
             }
         });
@@ -96,13 +96,16 @@ final class CorruptionMonitor {
      */
     void compareAtStart(Consumer<List<Long>> done) {
         hash(
-                "the check of data at start",
+                "initial corruption check",
                 own -> ask(own.revision(), false, answers -> {
                     List<Long> different = answers.entrySet().stream()
                             .filter(answer -> differs(own, answer.getValue().getHashKv()))
                             .map(Map.Entry::getKey)
                             .toList();
-                    LOG.info("compared data at start: members={} different={}", answers.size(), different.size());
+                    LOG.info(
+                            "initial corruption check finished: members={} different={}",
+                            answers.size(),
+                            different.size());
                     done.accept(different);
                 }),
                 () -> done.accept(List.of()));
@@ -118,12 +121,12 @@ final class CorruptionMonitor {
     void checkPeriodically() {
         if (proposals.node().leadership().isLeader()) {
             hash(
-                    "the periodic check of data",
+                    "periodic corruption check",
                     before -> ask(before.revision(), false, answers -> {
                         // After the barrier, no member can be ahead of what this one has.
                         proposals.readIndex(
                                 ResponseCallback.ignore(),
-                                () -> hash("the periodic check of data", now -> judge(before, now, answers)));
+                                () -> hash("periodic corruption check", now -> judge(before, now, answers)));
                     }));
         }
     }
@@ -151,7 +154,7 @@ final class CorruptionMonitor {
                 return;
             }
         }
-        LOG.info("compared data: members={} revision={}", answers.size(), before.revision());
+        LOG.info("corruption check finished: members={} revision={}", answers.size(), before.revision());
     }
 
     /** Compares the hashes that the latest compaction took on its way: costs nothing to speak of. */

@@ -21,7 +21,7 @@ final class DamagedRows {
 
     static String describe(List<DamagedRow> rows) {
         String named = rows.stream().limit(NAMED_MAX).map(DamagedRows::describe).collect(Collectors.joining(", "));
-        return "rows of the storage engine that have changed on disk: " + rows.size() + " (" + named
+        return "corrupt rows in the storage engine: " + rows.size() + " (" + named
                 + (rows.size() > NAMED_MAX ? ", …)" : ")");
     }
 

@@ -52,7 +52,7 @@ final class Defragmenter implements AutoCloseable {
                 }
             } while (step > 0);
         } catch (StorageException e) {
-            LOG.warn("defragmentation gave up: {}", e.getMessage());
+            LOG.warn("defragmentation aborted: {}", e.getMessage());
             callback.fail(
                     switch (e.kind()) {
                         case FULL -> EtcdError.NO_SPACE;

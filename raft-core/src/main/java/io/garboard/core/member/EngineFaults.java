@@ -17,7 +17,7 @@ record EngineFaults(FaultHandler faults) implements StorageFaultListener {
             case TRANSIENT, FULL -> {
                 if (attempts == 1 || attempts % 100 == 0) {
                     LOG.error(
-                            "the storage engine takes no rows, trying again: attempts={} reason={}",
+                            "the storage engine failed to commit, retrying: attempts={} reason={}",
                             attempts,
                             failure.getMessage());
                 }

@@ -100,6 +100,6 @@ public final class LogBootstrap {
                 new WalIdentity(config.node().clusterId(), config.node().memberId()),
                 machine,
                 change.toByteArray());
-        LOG.warn("forced a new cluster: this member is the only one from the end of its log on");
+        LOG.warn("forced a new cluster: this member is now the only member");
     }
 }

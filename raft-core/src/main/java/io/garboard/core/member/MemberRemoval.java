@@ -37,7 +37,7 @@ final class MemberRemoval {
     /** The applied members may be others than before. */
     void check() {
         if (cluster.isRemoved(memberId)) {
-            String reason = removed("the log says so");
+            String reason = removed("the removal is in the Raft log");
             say(reason);
             if (cluster.members().isEmpty()) {
                 stop(reason, DELAY_MILLIS);
@@ -46,7 +46,7 @@ final class MemberRemoval {
     }
 
     void toldBy(long otherId) {
-        String reason = removed("member " + Long.toHexString(otherId) + " says so");
+        String reason = removed("reported by member " + Long.toHexString(otherId));
         say(reason);
         stop(reason, DELAY_MILLIS);
     }
@@ -58,10 +58,10 @@ final class MemberRemoval {
     /** It must not vote again, so it stops at once. */
     void lostHistory(long otherId) {
         String id = Long.toHexString(memberId);
-        String reason = "member " + id + " has run before, and its data is gone, says member "
+        String reason = "member " + id + " has run before, but has lost its data, according to member "
                 + Long.toHexString(otherId)
-                + ": writes that it had acknowledged could be lost if it voted again. Take it out of the cluster"
-                + " (etcdctl member remove " + id + ") and add it again";
+                + ": writes that it had acknowledged could be lost if it voted again. Remove it from"
+                + " the cluster (etcdctl member remove " + id + ") and add it again";
         say(reason);
         stop(reason, 0);
     }

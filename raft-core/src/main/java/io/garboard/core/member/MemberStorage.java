@@ -84,7 +84,8 @@ public final class MemberStorage {
             return new MemberStorage(withoutDamagedRows(slots, dropDamagedRows, damage), slots, false);
         }
         LOG.error(
-                "the storage engine is damaged, check the disk: {}. It is put aside, and its data comes from the other members",
+                "the storage engine is corrupt, check the disk: {}. It is quarantined and will be"
+                        + " rebuilt from the other members",
                 damage.getMessage());
         slots.putAside();
         return new MemberStorage(slots.open(), slots, false);
@@ -104,12 +105,11 @@ public final class MemberStorage {
             if (!dropDamagedRows) {
                 throw new StorageException(
                         StorageException.Kind.CORRUPT,
-                        text
-                                + ". Check the disk, and restore a backup; or start once with --drop-damaged-rows to go on without them:"
-                                + " an older value of the same key may show up again",
+                        text + ". Check the disk, and restore a backup; or start once with --drop-damaged-rows to"
+                                + " continue without them: an older value of the same key may reappear",
                         damage);
             }
-            LOG.error("{}: dropped, as --drop-damaged-rows demands", text);
+            LOG.error("{}: dropped because --drop-damaged-rows is set", text);
             WriteBatch drops = new WriteBatch();
             rows.forEach(row -> drops.delete(row.table(), row.key().toByteArray()));
             reopened.commit(drops);
@@ -132,7 +132,7 @@ public final class MemberStorage {
             try {
                 installer.setReplaceable(count > 1);
             } catch (IOException e) {
-                LOG.warn("cannot note that the cluster has {} voters: {}", count, e.toString());
+                LOG.warn("failed to record that the cluster has {} voters: {}", count, e.toString());
             }
         }
         voters = count;

@@ -138,8 +138,8 @@ final class PeriodicTasks {
             toldOfCopy = true;
             toldNanos = now;
             LOG.warn(
-                    "no lease ends: this is a copy of another cluster, until {} is deleted or 'garboard migrate' has"
-                            + " switched",
+                    "lease expiry is suspended: this is a copy of another cluster, until {} is deleted or"
+                            + " 'garboard migrate' has switched",
                     CopyMark.KEY.toStringUtf8());
         }
     }
@@ -155,7 +155,7 @@ final class PeriodicTasks {
             }
             return false;
         } catch (StorageException | InvalidProtocolBufferException e) {
-            LOG.warn("leases are kept, since it cannot be read whether they may end: {}", e.getMessage());
+            LOG.warn("lease expiry is postponed, failed to read the migration marker: {}", e.getMessage());
             return true;
         }
     }

@@ -61,7 +61,7 @@ final class RaftEncryptionService implements EncryptionService {
     private byte[] clearOnly(byte[] row) throws UnreadableRowException {
         EncryptionState now = state();
         if (now.getSecretPrefixesCount() + now.getFormerPrefixesCount() > 0) {
-            throw new UnreadableRowException(EtcdError.KEYS_UNAVAILABLE, "nobody can decrypt rows yet");
+            throw new UnreadableRowException(EtcdError.KEYS_UNAVAILABLE, "row decryption is not available yet");
         }
         return row;
     }

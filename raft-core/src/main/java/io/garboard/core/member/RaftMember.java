@@ -196,7 +196,7 @@ public final class RaftMember implements Member, AutoCloseable {
                 environment.commands().known());
         scrub = new EngineScrub(state.storage(), state.store().hasReadAllRows(), damage -> {
             if (engines.isReplaceable()) {
-                faults.halt("the storage engine is damaged: " + damage.getMessage(), damage);
+                faults.halt("the storage engine is corrupt: " + damage.getMessage(), damage);
             }
         });
         metrics = new RaftMemberMetrics(state, services, peers, engines, snapshots, scrub);

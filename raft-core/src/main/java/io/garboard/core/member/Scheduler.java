@@ -42,7 +42,7 @@ final class Scheduler implements AutoCloseable {
         try {
             task.run();
         } catch (RuntimeException e) {
-            LOG.error("a periodic task failed, and goes on", e);
+            LOG.error("a periodic task failed and will run again", e);
         }
     }
 

@@ -92,7 +92,7 @@ public final class ClusterMemberJson {
                 members.add(read(json));
             }
         } catch (NumberFormatException e) {
-            throw new IOException("a member's id is no number", e);
+            throw new IOException("a member's id is not a number", e);
         }
         return members;
     }

@@ -135,8 +135,8 @@ public final class ClusterMembership {
     }
 
     private String laterFormat(int format) {
-        return "the members have agreed on commands of format " + format + ", and this release knows them up to "
-                + knownFormat + ": start the release that the others run";
+        return "the cluster uses command format " + format + ", but this release supports formats up to " + knownFormat
+                + ": start the release that the other members run";
     }
 
     /** All members, ascending by id as etcd lists them. */

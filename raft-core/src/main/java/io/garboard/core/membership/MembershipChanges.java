@@ -38,8 +38,9 @@ public final class MembershipChanges {
             case UPDATE ->
                 known == null ? EtcdError.MEMBER_NOT_FOUND : taken(change, cluster) ? EtcdError.PEER_URL_EXISTS : null;
             case UNRECOGNIZED ->
-                throw new IllegalStateException("the log holds a change of membership that this version does not"
-                        + " know: start the version that wrote it");
+                throw new IllegalStateException(
+                        "the WAL contains a membership change that this version does not know: start the"
+                                + " version that wrote it");
         };
     }
 
@@ -122,7 +123,7 @@ public final class MembershipChanges {
         try {
             return MembershipChange.parseFrom(payload);
         } catch (InvalidProtocolBufferException e) {
-            throw new IllegalStateException("the log holds a change of membership that cannot be decoded", e);
+            throw new IllegalStateException("the WAL contains a membership change that cannot be decoded", e);
         }
     }
 }

@@ -145,7 +145,7 @@ final class CompactionScan {
             fail(e);
         } catch (RuntimeException e) {
             fail(new StorageException(
-                    StorageException.Kind.CORRUPT, "compaction failed to read in an unforeseen way: " + e, e));
+                    StorageException.Kind.CORRUPT, "unexpected read error during compaction: " + e, e));
         } finally {
             running.set(false);
         }
@@ -193,7 +193,7 @@ final class CompactionScan {
         try {
             hasher().add(rowKey, row, kept);
         } catch (UnreadableRowException e) {
-            LOG.warn("a compaction goes on without a hash: revision={} reason={}", revision, e.getMessage());
+            LOG.warn("compaction continues without a hash: revision={} reason={}", revision, e.getMessage());
             unreadable = true;
         }
     }

@@ -103,7 +103,7 @@ final class HashKv {
             try {
                 hash = compute(snapshot, compacted, revision == 0 ? snapshot.revision() : revision, asEtcd);
             } catch (UnreadableRowException e) {
-                LOG.warn("no hash of the key space: {}", e.getMessage());
+                LOG.warn("failed to hash the key space: {}", e.getMessage());
                 return Result.failed(e.error());
             }
             // A compaction that came in between has taken rows that this hash was to count.

@@ -154,7 +154,8 @@ public final class KeyValueRow {
     private static StorageException corrupt() {
         return new StorageException(
                 StorageException.Kind.CORRUPT,
-                "a row of table key is no mvccpb.KeyValue: restore the member from a backup or another member");
+                "a row of table key is not a valid mvccpb.KeyValue: restore the member from a backup"
+                        + " or another member");
     }
 
     /** A copy of the key. */

@@ -83,8 +83,8 @@ public final class MvccStore {
         requireBatch(false);
         if (loaded.revision() < writer.revision() || loaded.compactedRevision() < compactedRevision) {
             throw new IllegalStateException("revision " + loaded.revision() + ", compacted at "
-                    + loaded.compactedRevision() + ", was to take the place of revision " + writer.revision()
-                    + ", compacted at " + compactedRevision + ": that is not the same history");
+                    + loaded.compactedRevision() + ", cannot replace revision " + writer.revision()
+                    + ", compacted at " + compactedRevision + ": the histories differ");
         }
         writer.restart(loaded.revision());
         compactor.restart(loaded);

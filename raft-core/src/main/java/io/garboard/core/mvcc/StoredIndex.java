@@ -78,7 +78,7 @@ public final class StoredIndex {
         });
         Exception failure = writer.end(compactRevision);
         if (failure != null) {
-            LOG.warn("the key index is not stored, the next start will read all rows: {}", failure.getMessage());
+            LOG.warn("failed to persist the key index, the next start will read all rows: {}", failure.getMessage());
         }
     }
 
@@ -258,7 +258,7 @@ public final class StoredIndex {
 
     /** Nothing is lost with it. */
     private static long useless(Exception e) {
-        LOG.warn("the stored key index is of no use, all rows are read instead: {}", e.getMessage());
+        LOG.warn("the stored key index is unusable, rebuilding it from all rows: {}", e.getMessage());
         return -1;
     }
 
@@ -316,7 +316,7 @@ public final class StoredIndex {
                 engine.commit(batch);
             }
         } catch (StorageException e) {
-            LOG.warn("a stored key index goes on taking room: {}", e.getMessage());
+            LOG.warn("failed to delete the stored key index: {}", e.getMessage());
         }
     }
 }

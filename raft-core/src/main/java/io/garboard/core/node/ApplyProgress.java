@@ -45,12 +45,12 @@ final class ApplyProgress {
     private void tell(boolean stalled) {
         if (stalled) {
             LOG.error(
-                    "nothing is applied any more: appliedIndex={} commitIndex={}: requests to this member fail, and it leads only if"
-                            + " nobody else can; see what the storage engine says",
+                    "apply is stalled: appliedIndex={} commitIndex={}: requests to this member fail, and"
+                            + " it leads only if no other member can; check the storage engine's errors",
                     appliedIndex,
                     core.commitIndex());
         } else {
-            LOG.info("entries are applied again: appliedIndex={} commitIndex={}", appliedIndex, core.commitIndex());
+            LOG.info("apply resumed: appliedIndex={} commitIndex={}", appliedIndex, core.commitIndex());
         }
     }
 }

@@ -50,9 +50,8 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
                 environment.writeDurations());
         boolean exists = WriteAheadLog.exists(environment.disk(), directory);
         if (!exists && applied.index() > 0) {
-            throw new IOException(
-                    "the state has entry " + applied.index() + " applied, but there is no write-ahead log in "
-                            + directory + ": put it back, or restore the data directory from a backup");
+            throw new IOException("the applied index is " + applied.index() + ", but there is no WAL in " + directory
+                    + ": put it back, or restore the data directory from a backup");
         }
         NodeLog opened = exists
                 ? openOrRepair(walEnvironment, directory, identity, options, stateMachine)
@@ -103,13 +102,12 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
                 throw damage;
             }
             LOG.error(
-                    "write-ahead log damaged, check the disk: {}. The log begins anew after entry {}, up to which the state has"
-                            + " everything{}",
+                    "WAL is corrupt, check the disk: {}. Starting a new WAL after applied index {}{}",
                     damage.finding(),
                     applied.index(),
                     rest.lacksEntries()
-                            ? "; what is missing behind it comes from the other members, and until then this one leads only if enough"
-                                    + " of them lack it too"
+                            ? "; later entries will be fetched from the other members, and until then this member"
+                                    + " leads only if enough of them lack those entries too"
                             : ", and nothing is missing");
             WriteAheadLog.replace(environment, directory, identity, options, rest);
             return new NodeLog(WriteAheadLog.open(environment, directory, identity, options), true);
@@ -136,8 +134,8 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
     /** The state has lost what was durable, and the log does not go back so far: another member has both. */
     private static void beginAfter(WriteAheadLog log, LogPosition applied) throws IOException {
         LOG.error(
-                "the storage engine has lost rows that were on disk, check the disk: it is at entry {}, and the log begins with {}."
-                        + " What is missing comes from the other members",
+                "the storage engine has lost durable writes, check the disk: its applied index is {},"
+                        + " but the WAL starts at {}. The missing data will be fetched from the other members",
                 applied.index(),
                 log.firstIndex());
         HardState state = log.hardState();
@@ -148,9 +146,9 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
 
     private static void check(WriteAheadLog log, Path directory, long appliedIndex) throws IOException {
         if (appliedIndex > log.lastIndex() || appliedIndex < log.firstIndex() - 1) {
-            throw new IOException("the state has entry " + appliedIndex + " applied, but the write-ahead log in "
-                    + directory + " goes from " + log.firstIndex() + " to " + log.lastIndex()
-                    + ": they do not belong together, restore the data directory from a backup");
+            throw new IOException("the applied index is " + appliedIndex + ", but the WAL in "
+                    + directory + " covers entries " + log.firstIndex() + " to " + log.lastIndex()
+                    + ": they do not match, restore the data directory from a backup");
         }
     }
 
@@ -219,8 +217,8 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
             }
             long applied = state.applied().index();
             if (applied > log.lastIndex()) {
-                throw new IOException("the state has entry " + applied + " applied, but the log ends with "
-                        + log.lastIndex() + ": restore the data directory from a backup");
+                throw new IOException("the applied index is " + applied + ", but the WAL ends at " + log.lastIndex()
+                        + ": restore the data directory from a backup");
             }
             HardState known = log.hardState();
             long index = log.lastIndex() + 1;

@@ -78,7 +78,7 @@ final class NodeSnapshots {
                 new HardState(known.term(), known.votedFor(), snapshot.index(), known.missing()));
         state.firstIndex = log.firstIndex();
         core.installed();
-        LOG.info("the log begins after a snapshot: index={} term={}", snapshot.index(), snapshot.term());
+        LOG.info("WAL reset after snapshot: index={} term={}", snapshot.index(), snapshot.term());
     }
 
     /** Has snapshots sent to members that need one. */

@@ -181,13 +181,13 @@ final class NodeState {
             state.lacksEntries = lacksEntries;
             if (lacksEntries) {
                 LOG.error(
-                        "the disk has lost entries that this member had acknowledged, check it: lastIndex={} missing up to {}; the"
-                                + " other members have what was committed, and until it is here this one leads only if enough of"
-                                + " them lack it too",
+                        "the disk has lost entries that this member had acknowledged, check it: lastIndex={}"
+                                + " missing up to {}; committed entries will be fetched from the other members, and"
+                                + " until then this member leads only if enough of them lack those entries too",
                         core.lastIndex(),
                         core.hardState().missing().index());
             } else {
-                LOG.info("nothing is missing any more that the disk had lost: lastIndex={}", core.lastIndex());
+                LOG.info("recovered from the loss of WAL entries: lastIndex={}", core.lastIndex());
             }
         }
 

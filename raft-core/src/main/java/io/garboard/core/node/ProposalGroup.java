@@ -130,7 +130,8 @@ record ProposalGroup(EntryType type, Origin origin, long term, long tick, int by
     private static void checkFormat(byte[] data) {
         if (data.length < HEADER_BYTES || data[0] != FORMAT) {
             throw new IllegalArgumentException(
-                    "the log holds an entry of a format that this version does not know: start the version that wrote it");
+                    "the WAL contains an entry of a format that this version does not know: start the"
+                            + " version that wrote it");
         }
     }
 

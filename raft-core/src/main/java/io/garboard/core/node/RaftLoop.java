@@ -157,9 +157,9 @@ final class RaftLoop {
             ends = false;
             return hasWork() ? 0 : Math.max(0, nanosToTick(environment.clock().getAsLong()));
         } catch (IOException e) {
-            environment.faultHandler().halt("the write-ahead log failed: " + e.getMessage(), e);
+            environment.faultHandler().halt("the WAL failed: " + e.getMessage(), e);
         } catch (InvariantViolation e) {
-            environment.faultHandler().halt("consensus is broken: " + e.getMessage(), e);
+            environment.faultHandler().halt("Raft invariant violated: " + e.getMessage(), e);
         } catch (Throwable e) {
             environment.faultHandler().halt("the raft loop failed", e);
         } finally {

@@ -121,7 +121,7 @@ public final class RaftNode implements Node {
             RaftNode node =
                     new RaftNode(config, environment, log, logFiles, stateMachine, applied, opened.wasDamaged());
             LOG.info(
-                    "log opened: firstIndex={} lastIndex={} commitIndex={} appliedIndex={} term={}",
+                    "WAL opened: firstIndex={} lastIndex={} commitIndex={} appliedIndex={} term={}",
                     log.firstIndex(),
                     log.lastIndex(),
                     log.hardState().commitIndex(),
@@ -273,7 +273,7 @@ public final class RaftNode implements Node {
         try {
             log.close();
         } catch (IOException e) {
-            environment.faultHandler().halt("the write-ahead log failed: " + e.getMessage(), e);
+            environment.faultHandler().halt("the WAL failed: " + e.getMessage(), e);
         }
         logFiles.close(Long.MAX_VALUE);
     }

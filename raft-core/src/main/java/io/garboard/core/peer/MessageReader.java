@@ -64,7 +64,7 @@ public final class MessageReader {
             Fields in = new Fields(source);
             Message message = read(in, in.oneByte());
             if (source.remaining() != 0) {
-                throw new MalformedMessageException(source.remaining() + " bytes behind a message");
+                throw new MalformedMessageException(source.remaining() + " trailing bytes after a message");
             }
             return message;
         } catch (IllegalArgumentException e) {

@@ -107,8 +107,8 @@ final class FollowerRole extends Role {
         if (index <= log.commitIndex() && log.knows(index) && log.term(index) != term) {
             throw new InvariantViolation("committed entry " + index + " is of term " + log.term(index)
                     + " here, but of term " + term + " in the log of the leader, member " + Long.toHexString(from)
-                    + ": the cluster went on without it, after a member had lost its data. Save what is needed of this"
-                    + " member's data before it is removed and added again");
+                    + ": the cluster continued without it, after a member had lost its data. Back up any"
+                    + " data you need from this member, then remove it and add it again");
         }
     }
 

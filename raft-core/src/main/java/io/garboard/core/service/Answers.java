@@ -76,7 +76,7 @@ public final class Answers {
             }
             throw new IOException(e.getCause());
         } catch (TimeoutException e) {
-            throw new IOException("no answer within " + seconds + " s", e);
+            throw new IOException("timed out after " + seconds + " s", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("interrupted while waiting for an answer");

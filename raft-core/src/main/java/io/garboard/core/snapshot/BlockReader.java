@@ -47,7 +47,7 @@ final class BlockReader {
     void accept(ByteBuffer bytes) throws IOException {
         while (bytes.hasRemaining()) {
             if (lastType == SnapshotFormat.TRAILER) {
-                throw damaged("goes on after its trailer");
+                throw damaged("has data after its trailer");
             }
             int length = Math.min(wanted - filled, bytes.remaining());
             ensureRoom(filled + length);
@@ -94,7 +94,7 @@ final class BlockReader {
     private void checkPreamble() throws SnapshotDamagedException {
         if (!Arrays.equals(
                 buffer, 0, SnapshotFormat.MAGIC.length, SnapshotFormat.MAGIC, 0, SnapshotFormat.MAGIC.length)) {
-            throw new SnapshotDamagedException("this is no snapshot: it does not begin as one");
+            throw new SnapshotDamagedException("not a snapshot: invalid magic number");
         }
         int version = ByteBuffer.wrap(buffer).getInt(SnapshotFormat.MAGIC.length);
         if (version != SnapshotFormat.VERSION) {

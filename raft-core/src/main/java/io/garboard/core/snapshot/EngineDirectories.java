@@ -72,7 +72,7 @@ public final class EngineDirectories implements EngineSlots {
                         directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
             }
         } catch (IOException e) {
-            throw FileFailures.of(e, "cannot make directory " + directory, directory);
+            throw FileFailures.of(e, "cannot create directory " + directory, directory);
         }
         return ChecksummedStorage.of(factory.open(directory));
     }

@@ -96,11 +96,11 @@ public final class EngineInstaller {
         if (position == null) {
             engines.delete(Slot.NEXT);
             if (!engines.isUsed(Slot.CURRENT) && engines.isUsed(Slot.PREVIOUS)) {
-                throw new IOException("the engine that was in use lies among the snapshots, and nothing says why:"
-                        + " restore the data directory from a backup");
+                throw new IOException("the previous storage engine is in the snapshot directory, but no installation is"
+                        + " recorded: restore the data directory from a backup");
             }
         } else if (engines.isUsed(Slot.NEXT)) {
-            LOG.info("going on to install a snapshot: index={} term={}", position.index(), position.term());
+            LOG.info("resuming snapshot installation: index={} term={}", position.index(), position.term());
             engines.delete(Slot.CURRENT);
             engines.move(Slot.NEXT, Slot.CURRENT);
         }
@@ -157,7 +157,7 @@ public final class EngineInstaller {
         deleteRebuildMarker();
         engines.delete(Slot.PREVIOUS);
         rebuilding = false;
-        LOG.info("the state is whole again, and the damaged storage engine is deleted");
+        LOG.info("recovery finished; deleted the corrupt storage engine");
     }
 
     private void deleteRebuildMarker() throws IOException {
@@ -187,7 +187,7 @@ public final class EngineInstaller {
             } catch (IOException e) {
                 throw new StorageException(
                         StorageException.Kind.CORRUPT,
-                        "a snapshot could not be put in place: " + e + "; start again to go on",
+                        "failed to move the snapshot into place: " + e + "; restart to resume",
                         e);
             }
         };
@@ -277,7 +277,7 @@ public final class EngineInstaller {
             return new AppliedPosition(bytes.getLong(MAGIC.length), bytes.getLong(MAGIC.length + Long.BYTES));
         }
         throw new IOException(directory.resolve(MARKER)
-                + " is damaged: remove the member and add it again with an empty data directory");
+                + " is corrupt: remove the member and add it again with an empty data directory");
     }
 
     private void deleteMarker() throws IOException {

@@ -80,8 +80,8 @@ final class IncomingFiles {
         long neededBytes = sizeBytes - fromByte + sizeBytes * 3 / 2 + RESERVE_BYTES;
         long usableBytes = Math.min(disk.usableBytes(directory), engines.usableBytes());
         if (usableBytes < neededBytes) {
-            throw new IOException("no room for a snapshot in " + directory + ": usableBytes=" + usableBytes
-                    + " neededBytes=" + neededBytes);
+            throw new IOException("not enough disk space for a snapshot in " + directory + ": usableBytes="
+                    + usableBytes + " neededBytes=" + neededBytes);
         }
     }
 
@@ -201,7 +201,7 @@ final class IncomingFiles {
         void write(ByteBuffer bytes) throws IOException {
             DiskFile opened = file;
             if (opened == null) {
-                throw new IOException("the snapshot was given up");
+                throw new IOException("the snapshot transfer was aborted");
             }
             if (blocks.position() + bytes.remaining() > header.sizeBytes()) {
                 throw new SnapshotDamagedException("the snapshot is longer than was offered");

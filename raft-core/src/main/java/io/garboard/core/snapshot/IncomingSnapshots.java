@@ -132,7 +132,7 @@ public final class IncomingSnapshots {
                     fromByte);
             return new IncomingTransfer(fromMemberId, header, file, fromByte, this);
         } catch (IOException e) {
-            LOG.warn("a snapshot is refused: {}", e.getMessage());
+            LOG.warn("snapshot rejected: {}", e.getMessage());
             endReceiving(file);
             return null;
         }
@@ -163,7 +163,7 @@ public final class IncomingSnapshots {
         }
         IncomingFile file = transfer.file();
         LOG.warn(
-                "a snapshot broke off: index={} atByte={} reason={}",
+                "snapshot transfer interrupted: index={} atByte={} reason={}",
                 transfer.header().index(),
                 file.verifiedBytes(),
                 reason);
@@ -198,7 +198,7 @@ public final class IncomingSnapshots {
             // The marker of the snapshot before must be gone before another engine is built: it would take that for
             // whole.
             if (!installer.finish(environment.logFirstIndex())) {
-                throw new IOException("the log does not begin after the last snapshot yet");
+                throw new IOException("the WAL has not been reset after the previous snapshot yet");
             }
             PreparedSnapshot built;
             try (DiskFile opened = files.read(transfer.file())) {
@@ -224,7 +224,7 @@ public final class IncomingSnapshots {
     }
 
     private void giveUp(Exception reason) {
-        LOG.error("a snapshot could not be built, and will be asked for again: {}", reason.toString());
+        LOG.error("failed to load the received snapshot, requesting it again: {}", reason.toString());
         deleteNext();
         try {
             // Until then the leader is told that this member is busy, so that trying again does not become a loop.
@@ -251,7 +251,7 @@ public final class IncomingSnapshots {
         try {
             installer.engines().delete(EngineSlots.Slot.NEXT);
         } catch (IOException e) {
-            LOG.warn("cannot delete an engine that is of no use: {}", e.toString());
+            LOG.warn("failed to delete an unused storage engine: {}", e.toString());
         }
     }
 
@@ -304,7 +304,7 @@ public final class IncomingSnapshots {
                 installer.rebuilt();
             }
         } catch (IOException e) {
-            LOG.warn("what snapshots have left cannot be deleted yet: {}", e.getMessage());
+            LOG.warn("cannot delete leftover snapshot files yet: {}", e.getMessage());
         }
     }
 
@@ -326,7 +326,7 @@ public final class IncomingSnapshots {
                 || taken == null
                 || taken.metadata().index() != index
                 || taken.metadata().term() != term) {
-            throw new IllegalStateException("no snapshot of entry " + index + " stands ready");
+            throw new IllegalStateException("no snapshot of entry " + index + " is ready");
         }
         enter(Stage.INSTALLING);
         return taken;

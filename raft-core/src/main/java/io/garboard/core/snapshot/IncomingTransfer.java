@@ -57,8 +57,8 @@ final class IncomingTransfer implements SnapshotReceiver {
     @Override
     public void complete() throws IOException {
         if (!file.isComplete()) {
-            broken("it is not whole");
-            throw new SnapshotDamagedException("the snapshot is not whole");
+            broken("it is incomplete");
+            throw new SnapshotDamagedException("the snapshot is incomplete");
         }
         file.close();
         snapshots.received(this);
@@ -79,7 +79,7 @@ final class IncomingTransfer implements SnapshotReceiver {
 
         @Override
         public void write(ByteBuffer bytes) throws IOException {
-            throw new IOException("everything is here already");
+            throw new IOException("the snapshot is already complete");
         }
 
         @Override

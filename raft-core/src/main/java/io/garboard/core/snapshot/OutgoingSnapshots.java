@@ -150,7 +150,7 @@ public final class OutgoingSnapshots implements SnapshotSender {
             } else if (looksLeft > 0) {
                 worker.executeAfter(LOOK_AGAIN_NANOS, () -> send(toMemberId, term, atLeastIndex, looksLeft - 1));
             } else {
-                failed(toMemberId, "the storage engine does not come to entry " + atLeastIndex);
+                failed(toMemberId, "the storage engine has not reached entry " + atLeastIndex);
             }
         } catch (StorageException e) {
             if (e.kind() == StorageException.Kind.CORRUPT) {
@@ -160,7 +160,7 @@ public final class OutgoingSnapshots implements SnapshotSender {
         } catch (IOException e) {
             failed(toMemberId, String.valueOf(e.getMessage()));
         } catch (AbortedException e) {
-            failed(toMemberId, "this member stops, or takes a snapshot over itself");
+            failed(toMemberId, "this member is stopping or installing a snapshot");
         }
     }
 
@@ -180,8 +180,8 @@ public final class OutgoingSnapshots implements SnapshotSender {
             long neededBytes = storage.size().inUseBytes() + RESERVE_BYTES;
             long usableBytes = disk.usableBytes(directory);
             if (usableBytes < neededBytes) {
-                throw new IOException("no room for a snapshot in " + directory + ": usableBytes=" + usableBytes
-                        + " neededBytes=" + neededBytes);
+                throw new IOException("not enough disk space for a snapshot in " + directory + ": usableBytes="
+                        + usableBytes + " neededBytes=" + neededBytes);
             }
             // From here on the log keeps what comes after it.
             lowestIndexInUse = Math.min(lowestIndexInUse, view.applied().index());
@@ -279,7 +279,7 @@ public final class OutgoingSnapshots implements SnapshotSender {
     }
 
     private void failed(long toMemberId, String reason) {
-        LOG.warn("a snapshot was not sent: to={} reason={}", Long.toHexString(toMemberId), reason);
+        LOG.warn("failed to send snapshot: to={} reason={}", Long.toHexString(toMemberId), reason);
         worker.executeAfter(FAILURE_PAUSE_NANOS, () -> outcome.sent(toMemberId, false));
     }
 

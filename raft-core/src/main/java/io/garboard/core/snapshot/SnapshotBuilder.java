@@ -75,10 +75,10 @@ final class SnapshotBuilder {
         }
         SnapshotMetadata metadata = blocks.metadata();
         if (metadata == null || !blocks.isComplete() || !rows.isComplete()) {
-            throw new SnapshotDamagedException("the snapshot has no end");
+            throw new SnapshotDamagedException("the snapshot has no end record");
         }
         if (!blocks.counts().equals(rows.counts())) {
-            throw new SnapshotDamagedException("the snapshot's trailer counts other rows than there are");
+            throw new SnapshotDamagedException("the snapshot's row count does not match its trailer");
         }
         return metadata;
     }
@@ -90,7 +90,7 @@ final class SnapshotBuilder {
         for (int length = file.read(buffer, position); length > 0; length = file.read(buffer, position)) {
             position += length;
             if (stopping.getAsBoolean()) {
-                throw new IOException("the member stops");
+                throw new IOException("the member is stopping");
             }
             blocks.accept(buffer.flip());
             buffer.clear();

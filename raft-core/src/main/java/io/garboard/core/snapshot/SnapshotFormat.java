@@ -99,7 +99,7 @@ final class SnapshotFormat {
         }
 
         private static SnapshotDamagedException damaged() {
-            return new SnapshotDamagedException("the snapshot's trailer has a list of tables that does not end");
+            return new SnapshotDamagedException("the snapshot's trailer has a truncated table list");
         }
     }
 }

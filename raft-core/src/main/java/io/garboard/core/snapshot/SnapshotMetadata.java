@@ -49,8 +49,7 @@ public record SnapshotMetadata(
         List<Long> voters = ids(bytes);
         List<Long> learners = ids(bytes);
         if (bytes.hasRemaining() || index <= 0 || term <= 0 || learners.stream().anyMatch(voters::contains)) {
-            throw new SnapshotDamagedException(
-                    "the snapshot's header makes no sense: index=" + index + " term=" + term);
+            throw new SnapshotDamagedException("the snapshot's header is invalid: index=" + index + " term=" + term);
         }
         return new SnapshotMetadata(clusterId, writerId, fileId, index, term, new Membership(voters, learners));
     }
@@ -58,7 +57,7 @@ public record SnapshotMetadata(
     private static List<Long> ids(ByteBuffer bytes) throws SnapshotDamagedException {
         int count = bytes.remaining() < Integer.BYTES ? -1 : bytes.getInt();
         if (count < 0 || count > bytes.remaining() / Long.BYTES) {
-            throw new SnapshotDamagedException("the snapshot's header has a list of members that does not end");
+            throw new SnapshotDamagedException("the snapshot's header has a truncated member list");
         }
         List<Long> ids = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {

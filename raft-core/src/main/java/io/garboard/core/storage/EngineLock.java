@@ -116,7 +116,8 @@ final class EngineLock {
             Thread.currentThread().interrupt();
         }
         if (broken) {
-            throw new StorageException(StorageException.Kind.TRANSIENT, "the engine is not there: the member stops");
+            throw new StorageException(
+                    StorageException.Kind.TRANSIENT, "the storage engine is closed: the member is stopping");
         }
     }
 
@@ -138,7 +139,7 @@ final class EngineLock {
             LockSupport.parkNanos(this, CHECK_NANOS);
             if (!warned && System.nanoTime() - startNanos > WARN_NANOS) {
                 warned = true;
-                LOG.warn("readers keep the storage engine busy, and a snapshot waits for them to be installed");
+                LOG.warn("snapshot installation is waiting for open readers of the storage engine");
             }
         }
     }

@@ -156,7 +156,7 @@ public final class DamagedLog {
         HardState last = state;
         LogPosition lastEnd = end;
         if (last == null || lastEnd == null) {
-            throw new IllegalStateException("nothing says how things stood");
+            throw new IllegalStateException("no readable Raft hard state");
         }
         long lastIndex = applied.index() + entries().size();
         // What was said behind a gap may be of entries that took the place of those before it.

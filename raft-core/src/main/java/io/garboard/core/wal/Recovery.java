@@ -57,7 +57,7 @@ final class Recovery {
     private void recover() throws IOException {
         List<String> names = segmentNames(disk, directory);
         if (names.isEmpty()) {
-            throw new IOException("no write-ahead log in " + directory);
+            throw new IOException("no WAL in " + directory);
         }
         for (String name : names.subList(beginning(names), names.size())) {
             boolean last = name.equals(names.get(names.size() - 1));
@@ -68,7 +68,7 @@ final class Recovery {
             throw new WalCorruptException(
                     last.path(),
                     last.end(),
-                    "entry " + image.state().commitIndex() + " was committed, but the log ends with "
+                    "entry " + image.state().commitIndex() + " was committed, but the WAL ends at "
                             + image.lastIndex());
         }
     }
@@ -117,8 +117,7 @@ final class Recovery {
 
     static void checkIdentity(Path path, Segment.Header header, WalIdentity identity) throws IOException {
         if (!header.identity().equals(identity)) {
-            throw new IOException(
-                    "write-ahead log " + path + " belongs to " + header.identity() + ", this is " + identity);
+            throw new IOException("WAL " + path + " belongs to " + header.identity() + ", this is " + identity);
         }
     }
 
@@ -135,7 +134,8 @@ final class Recovery {
             throw new WalCorruptException(path, 0, "the segment before it is missing");
         }
         if (header.previousChecksum() != previous.checksum()) {
-            throw new WalCorruptException(previous.path(), previous.end(), "what follows here is lost or unreadable");
+            throw new WalCorruptException(
+                    previous.path(), previous.end(), "the records after this offset are missing or unreadable");
         }
     }
 
@@ -165,7 +165,7 @@ final class Recovery {
                 image.setState(records.state());
             }
         } catch (IllegalArgumentException e) {
-            throw new WalCorruptException(segment.path(), segment.end(), "a record makes no sense: " + e.getMessage());
+            throw new WalCorruptException(segment.path(), segment.end(), "invalid record: " + e.getMessage());
         }
     }
 
@@ -176,10 +176,10 @@ final class Recovery {
         }
         if (isDamaged(buffer, end, segment.header().salt())) {
             throw new WalCorruptException(
-                    segment.path(), segment.end(), "a record is unreadable, although it was on disk before later ones");
+                    segment.path(), segment.end(), "a record is unreadable, although it was fsynced before later ones");
         }
         LOG.warn(
-                "cut an unfinished write off the end of the log: file={} offset={} lastIndex={}",
+                "truncated a torn write at the end of the WAL: file={} offset={} lastIndex={}",
                 segment.path(),
                 segment.end(),
                 image.lastIndex());

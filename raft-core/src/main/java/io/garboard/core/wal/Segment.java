@@ -95,11 +95,11 @@ final class Segment implements Closeable {
         static Header decode(Path file, ByteBuffer buffer) throws WalCorruptException {
             long magic = buffer.limit() < BYTES ? 0 : buffer.getLong(0);
             if (magic != MAGIC && magic != MAGIC_OF_VERSION_1) {
-                throw new WalCorruptException(file, 0, "no segment header of a version that is known");
+                throw new WalCorruptException(file, 0, "missing segment header, or unknown version");
             }
             int checksumAt = checksumAt(magic == MAGIC);
             if (buffer.getInt(checksumAt) != checksum(buffer, checksumAt)) {
-                throw new WalCorruptException(file, 0, "the checksum of the segment header is wrong");
+                throw new WalCorruptException(file, 0, "segment header checksum mismatch");
             }
             return new Header(
                     buffer.getLong(8),

@@ -102,7 +102,7 @@ final class SegmentAllocator {
                 }
             }
         } catch (IOException e) {
-            LOG.warn("cannot prepare a log segment ahead, will make a small one when it is needed: {}", e.toString());
+            LOG.warn("failed to preallocate a WAL segment, will create a small one when needed: {}", e.toString());
             discard(blank);
             blank = null;
         }
@@ -136,7 +136,7 @@ final class SegmentAllocator {
             try {
                 disk.delete(file);
             } catch (IOException e) {
-                LOG.warn("cannot delete old log segment {}: {}", file, e.toString());
+                LOG.warn("cannot delete old WAL segment {}: {}", file, e.toString());
             }
         });
     }

@@ -87,7 +87,7 @@ final class SegmentChain implements Closeable {
         try {
             disk.create(directory.resolve(FORCE_FAILED)).close();
         } catch (IOException e) {
-            LOG.warn("cannot note that a force has failed: {}", e.toString());
+            LOG.warn("failed to record an fsync failure: {}", e.toString());
         }
     }
 

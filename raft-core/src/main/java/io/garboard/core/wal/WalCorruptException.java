@@ -8,9 +8,10 @@ public final class WalCorruptException extends IOException {
 
     private static final long serialVersionUID = 1L;
 
-    private static final String REMEDY = "Acknowledged writes may be missing, so this member must not go on."
-            + " Restore the data directory from a backup; or, if the other members are a majority, remove this member from"
-            + " the cluster, empty its data directory and add it again as a new member.";
+    private static final String REMEDY =
+            "Acknowledged writes may be missing, so this member must not continue. Restore the"
+                    + " data directory from a backup; or, if the other members are a majority, remove this"
+                    + " member from the cluster, empty its data directory and add it again as a new member.";
 
     private final String finding;
 
@@ -19,7 +20,7 @@ public final class WalCorruptException extends IOException {
     }
 
     private WalCorruptException(String finding) {
-        super("write-ahead log damaged: " + finding + ". " + REMEDY);
+        super("WAL is corrupt: " + finding + ". " + REMEDY);
         this.finding = finding;
     }
 

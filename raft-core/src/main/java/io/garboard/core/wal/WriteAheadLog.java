@@ -100,7 +100,7 @@ public final class WriteAheadLog implements LogReader, Closeable {
         WriteAheadLog log = new WriteAheadLog(environment, directory, identity, options);
         try {
             if (exists(environment.disk(), directory)) {
-                throw new IOException("there is a write-ahead log in " + directory + " already");
+                throw new IOException("a WAL already exists in " + directory);
             }
             log.image.begin(start);
             log.segments.add(log.header(1, start, 0, false));
@@ -161,7 +161,7 @@ public final class WriteAheadLog implements LogReader, Closeable {
      */
     public void append(List<Entry> entries, @Nullable HardState state, boolean force) throws IOException {
         if (failed) {
-            throw new IOException("an earlier write to the log failed");
+            throw new IOException("an earlier WAL write failed");
         }
         failed = true;
         long beginNanos = System.nanoTime();
@@ -227,7 +227,7 @@ public final class WriteAheadLog implements LogReader, Closeable {
      */
     public void reset(LogPosition start, HardState state) throws IOException {
         if (failed) {
-            throw new IOException("an earlier write to the log failed");
+            throw new IOException("an earlier WAL write failed");
         }
         failed = true;
         Segment last = segments.last();

@@ -63,11 +63,12 @@ class ClusterMembershipTest {
     @Test
     void aReleaseThatDoesNotKnowTheAgreedFormatSaysWhichToStart() throws StorageException {
         ClusterMembership old = reopened(2);
-        assertThatThrownBy(() -> old.agree("3.7.0", 3)).hasMessageContaining("start the release that the others run");
+        assertThatThrownBy(() -> old.agree("3.7.0", 3))
+                .hasMessageContaining("start the release that the other members run");
         reopened(3).agree("3.7.0", 3);
         assertThatThrownBy(() -> reopened(2))
                 .isInstanceOfSatisfying(StorageException.class, refusal -> assertThat(refusal.kind())
                         .isEqualTo(StorageException.Kind.REFUSED))
-                .hasMessageContaining("commands of format 3, and this release knows them up to 2");
+                .hasMessageContaining("command format 3, but this release supports formats up to 2");
     }
 }

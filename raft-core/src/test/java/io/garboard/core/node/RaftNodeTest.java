@@ -206,7 +206,7 @@ class RaftNodeTest {
         propose(node, "a").index();
         fixture.disk.failForces();
         TextProposal lost = propose(node, "b");
-        assertThat(await(fixture.fault)).contains("write-ahead log").contains("Input/output error");
+        assertThat(await(fixture.fault)).contains("the WAL").contains("Input/output error");
         assertThat(lost.error()).isEqualTo(EtcdError.STOPPED);
         node.close();
         assertThat(state.texts()).containsExactly("a");
@@ -227,9 +227,9 @@ class RaftNodeTest {
     void aStateAheadOfTheLogIsRefused() throws IOException {
         fixture.start(state).close();
         TextState ahead = new TextState(new Snapshot(100, 1, List.of(), state.membership()));
-        assertThatThrownBy(() -> fixture.start(ahead)).hasMessageContaining("do not belong together");
+        assertThatThrownBy(() -> fixture.start(ahead)).hasMessageContaining("do not match");
         NodeFixture empty = new NodeFixture();
-        assertThatThrownBy(() -> empty.start(ahead)).hasMessageContaining("there is no write-ahead log");
+        assertThatThrownBy(() -> empty.start(ahead)).hasMessageContaining("there is no WAL");
     }
 
     // ---- stopping ----
@@ -311,7 +311,7 @@ class RaftNodeTest {
         try (RaftNode node = fixture.start(restarted)) {
             await(read(node));
         }
-        assertThatThrownBy(() -> fixture.start(new TextState(Snapshot.EMPTY))).hasMessageContaining("do not belong");
+        assertThatThrownBy(() -> fixture.start(new TextState(Snapshot.EMPTY))).hasMessageContaining("do not match");
     }
 
     /** A crash after the state was replaced and before the log began anew; and one after both. */

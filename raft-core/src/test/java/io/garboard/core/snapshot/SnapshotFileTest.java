@@ -112,7 +112,7 @@ class SnapshotFileTest {
                     .isInstanceOf(SnapshotDamagedException.class);
         }
         assertThatThrownBy(() -> read(Arrays.copyOf(file, file.length + 1), new SplittableRandom(1), 1000))
-                .hasMessageContaining("goes on after its trailer");
+                .hasMessageContaining("has data after its trailer");
     }
 
     /** Rubbish of every kind ends in one exception, without taking memory for what it merely claims. */

@@ -127,7 +127,7 @@ class ChecksummedStorageTest {
             assertThat(rows.next()).isTrue();
             assertThatThrownBy(() -> view.get(Tables.KEY, bytes(key)))
                     .isInstanceOf(StorageException.class)
-                    .hasMessageContaining("a row of table key has changed on disk, its key is");
+                    .hasMessageContaining("a row of table key is corrupt (checksum mismatch), its key is");
             assertThatThrownBy(() -> view.get(Tables.KEY, bytes(key), ByteBuffer::allocate))
                     .isInstanceOf(StorageException.class);
             assertThatThrownBy(rows::value).isInstanceOf(StorageException.class);

@@ -207,7 +207,7 @@ class WriteAheadLogTest {
         fixture.disk.failForces();
         assertThatThrownBy(() -> log.append(List.of(entry(1, 1, 1)), null, true))
                 .hasMessageContaining("Input/output error");
-        assertThatThrownBy(() -> log.append(List.of(), state(1, 0), false)).hasMessageContaining("earlier write");
+        assertThatThrownBy(() -> log.append(List.of(), state(1, 0), false)).hasMessageContaining("earlier WAL write");
         log.close();
     }
 

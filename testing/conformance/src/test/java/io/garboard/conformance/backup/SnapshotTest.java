@@ -236,9 +236,9 @@ class SnapshotTest {
                 "--data-dir",
                 target.dataDirectory().toString()
             };
-            assertThat(Tool.GARBOARD.run(restore).err()).contains("an etcd runs in " + source.dataDirectory());
+            assertThat(Tool.GARBOARD.run(restore).err()).contains("etcd is running in " + source.dataDirectory());
             source.kill();
-            assertThat(Tool.GARBOARD.run(restore).err()).contains("was not stopped in order");
+            assertThat(Tool.GARBOARD.run(restore).err()).contains("was not shut down cleanly");
             source.start();
             source.stop();
             assertThat(Tool.GARBOARD.output(restore)).contains("restored");

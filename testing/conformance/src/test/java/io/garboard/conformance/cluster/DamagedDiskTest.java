@@ -65,13 +65,13 @@ class DamagedDiskTest {
                 ServerProcess hurt =
                         round % 2 == 0 ? cluster.leader() : cluster.followers().get(0);
                 hurt.kill();
-                int damages = hurt.log().split("write-ahead log damaged", -1).length;
+                int damages = hurt.log().split("WAL is corrupt", -1).length;
                 for (Path segment : segments(hurt)) {
                     flipBits(segment);
                 }
                 long last = put(cluster.leader(), PUTS);
                 hurt.start();
-                assertThat(hurt.log().split("write-ahead log damaged", -1)).hasSize(damages + 1);
+                assertThat(hurt.log().split("WAL is corrupt", -1)).hasSize(damages + 1);
                 assertThat(hash(hurt, last)).isEqualTo(hash(cluster.leader(), last));
             }
             prometheus.awaitAlert("GarboardLogDamaged");
@@ -203,7 +203,8 @@ class DamagedDiskTest {
             alone.startWithoutWaiting();
             assertThat(alone.awaitEnd()).isEqualTo(1);
             assertThat(alone.log())
-                    .containsPattern("changed on disk: [0-9]+ \\(.{1,4}key/[0-9]+.{1,4} at revision [0-9]+")
+                    .containsPattern(
+                            "corrupt rows in the storage engine: [0-9]+ \\(.{1,4}key/[0-9]+.{1,4} at revision [0-9]+")
                     .contains("--drop-damaged-rows");
             alone.startWithoutWaiting("--drop-damaged-rows");
             alone.awaitReady();

@@ -105,7 +105,7 @@ class FullDiskTest {
         Path filler;
         try (Prometheus prometheus = Prometheus.watching(directory, cluster.members())) {
             filler = fill(engineDisk(sick));
-            Await.until(TIMEOUT, cluster::logTails, () -> sick.log().contains("nothing is applied any more"));
+            Await.until(TIMEOUT, cluster::logTails, () -> sick.log().contains("apply is stalled"));
             Await.until(TIMEOUT, cluster::logTails, () -> !cluster.leader().equals(sick));
             assertThat(readiness(sick)).isEqualTo(503);
             awaitMore(others(writers, sick), cluster);
@@ -126,7 +126,7 @@ class FullDiskTest {
             return !sick.isRunning();
         });
         assertThat(sick.awaitEnd()).isNotZero();
-        assertThat(sick.log()).contains("the write-ahead log failed: No space left");
+        assertThat(sick.log()).contains("the WAL failed: No space left");
         awaitMore(others(writers, sick), cluster);
         end(writers);
         Files.delete(filler);

@@ -44,7 +44,7 @@ class LostDiskTest {
             lagging.startWithoutWaiting();
             assertThat(lost.awaitEnd()).as(lost.logTail()).isEqualTo(4);
             assertThat(lost.log())
-                    .contains("has run before, and its data is gone")
+                    .contains("has run before, but has lost its data")
                     .contains("etcdctl member remove");
 
             whole.start();

@@ -67,7 +67,7 @@ class CostlyCommandsTest {
                     assertThat(get(client, "new").getCount()).isEqualTo(1);
                     assertThat(get(client, "nested").getCount()).isEqualTo(1);
                 }
-                assertThat(server.log()).containsPattern("log replayed.*readsLeftOut");
+                assertThat(server.log()).containsPattern("WAL replayed.*readsLeftOut");
             }
         });
     }

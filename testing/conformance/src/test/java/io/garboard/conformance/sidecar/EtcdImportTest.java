@@ -24,7 +24,7 @@ class EtcdImportTest {
             Path data = server.dataDirectory();
             MemberState.fill(server);
             MemberState.etcdctl(server, "put secrets/last acknowledged");
-            assertThat(refusal(second, null, "--data-dir=" + data)).contains("an etcd runs in");
+            assertThat(refusal(second, null, "--data-dir=" + data)).contains("etcd is running in");
             server.kill();
             assertThat(refusal(server, null)).contains("stop it with SIGTERM");
             start(server, ETCD);
