@@ -180,7 +180,7 @@ public final class ProxyServer {
             calls.drain().get(timeoutMillis, TimeUnit.MILLISECONDS);
             return true;
         } catch (TimeoutException e) {
-            LOG.warn("gave up waiting for calls under way after {} ms", timeoutMillis);
+            LOG.warn("timed out waiting for in-flight requests after {} ms", timeoutMillis);
             return false;
         } catch (ExecutionException e) {
             throw new IllegalStateException("waiting for calls cannot fail", e);

@@ -39,9 +39,9 @@ public final class WarmUp {
     public void await() throws InterruptedException {
         thread.join();
         if (Flags.transportType() == TransportType.NIO) {
-            log.warn(
-                    "the network library's native code cannot be loaded: connections cost more, and there are no unix sockets;"
-                            + " if java.io.tmpdir is mounted noexec, set -Dio.netty.native.workdir to a directory that is not");
+            log.warn("failed to load Netty's native transport: connections have more overhead, and unix"
+                    + " sockets are unavailable; if java.io.tmpdir is mounted noexec, set"
+                    + " -Dio.netty.native.workdir to a directory that is not");
         }
     }
 

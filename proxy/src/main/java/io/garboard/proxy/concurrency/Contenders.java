@@ -114,7 +114,7 @@ record Contenders(ByteString name) {
         try {
             return KeyValue.parseFrom(encoded);
         } catch (InvalidProtocolBufferException e) {
-            throw new IllegalStateException("the member answered with a row that is none", e);
+            throw new IllegalStateException("the member returned a malformed row", e);
         }
     }
 }

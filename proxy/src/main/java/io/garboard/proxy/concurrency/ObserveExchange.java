@@ -151,7 +151,7 @@ final class ObserveExchange extends PolledExchange<LeaderRequest, LeaderResponse
         try {
             return Event.parseFrom(encoded);
         } catch (InvalidProtocolBufferException e) {
-            throw new IllegalStateException("the member answered with an event that is none", e);
+            throw new IllegalStateException("the member returned a malformed event", e);
         }
     }
 

@@ -54,7 +54,7 @@ public final class GrpcService implements FrameService {
     private static final int HEADERS_MAX = 100;
 
     private static final Status TOO_MANY_HEADERS =
-            Status.RESOURCE_EXHAUSTED.withDescription("a request may have " + HEADERS_MAX + " headers");
+            Status.RESOURCE_EXHAUSTED.withDescription("a request may have at most " + HEADERS_MAX + " headers");
     private static final Status WEB_PAGE = Status.PERMISSION_DENIED.withDescription(
             "gRPC is not served to web pages (expected: no Origin header; a proxy between the two has to remove it)");
 

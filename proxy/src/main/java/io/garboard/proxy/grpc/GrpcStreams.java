@@ -84,7 +84,7 @@ final class GrpcStreams extends Http2FrameListenerDecorator {
             try {
                 opener.open(this, ctx, stream, headers);
             } catch (RuntimeException e) {
-                throw Http2Exception.streamError(streamId, Http2Error.INTERNAL_ERROR, e, "cannot begin a call");
+                throw Http2Exception.streamError(streamId, Http2Error.INTERNAL_ERROR, e, "failed to start a gRPC call");
             }
             call = stream.getProperty(key);
         }

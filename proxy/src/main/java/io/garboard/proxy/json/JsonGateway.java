@@ -40,7 +40,7 @@ public final class JsonGateway {
     private static final Status NO_PATH = Status.NOT_FOUND.withDescription("Not Found");
     private static final Status NOT_POSTED = Status.UNIMPLEMENTED.withDescription("Method Not Allowed");
     private static final Status WEB_PAGE = Status.PERMISSION_DENIED.withDescription(
-            "the API is not served to web pages of this origin (the Origin header); --cors lets them in");
+            "the API is not served to web pages of this origin (the Origin header); allow it with --cors");
 
     private final Methods methods;
     private final int maxMessageBytes;

@@ -98,7 +98,7 @@ public final class SelfSigned {
             writePrivate(keyFile, pem("PRIVATE KEY", pair.getPrivate().getEncoded()));
             writePrivate(certFile, pem("CERTIFICATE", certificate.getEncoded()));
         } catch (GeneralSecurityException | OperatorCreationException e) {
-            throw new IOException("cannot make a self-signed certificate: " + e.getMessage(), e);
+            throw new IOException("cannot generate a self-signed certificate: " + e.getMessage(), e);
         }
     }
 

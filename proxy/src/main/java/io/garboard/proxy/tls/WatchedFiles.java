@@ -54,13 +54,13 @@ final class WatchedFiles<T> {
             if (!tried.equals(before)) {
                 value = loader.load(tried);
                 failure = null;
-                LOG.info("TLS files have changed and are in use for new connections: {}", paths);
+                LOG.info("reloaded TLS files for new connections: {}", paths);
             }
         } catch (IOException | RuntimeException e) {
             String reason = String.valueOf(e.getMessage());
             if (!reason.equals(failure)) {
                 failure = reason;
-                LOG.error("TLS files have changed but cannot be used; the old ones stay in use: {}", reason);
+                LOG.error("failed to reload TLS files; the old ones stay in use: {}", reason);
             }
         }
     }

@@ -212,7 +212,7 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
             boolean stalled = exceeded && movedBytes < STALLED_BYTES && client.heldBytes() >= STALLED_BYTES;
             if (stalled && stalledBefore) {
                 LOG.warn(
-                        "{} is disconnected: {} bytes wait for it, and it does not go on",
+                        "closing connection to stalled client {}: {} bytes are buffered",
                         channel.remoteAddress(),
                         client.heldBytes());
                 close();
@@ -329,7 +329,7 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
         try {
             ended = open == null || http2 == null || open.endSome(http2);
         } catch (Http2Exception e) {
-            LOG.debug("streams that are left end with their connection", e);
+            LOG.debug("remaining streams will close with their connection", e);
         }
         if (ended) {
             var unused = ctx.close(promise);

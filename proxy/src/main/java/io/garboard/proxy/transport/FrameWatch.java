@@ -96,7 +96,7 @@ final class FrameWatch extends Http2FrameListenerDecorator {
     /** Each of the refused streams is kept until its refusal has left. */
     private static void disconnect(ChannelHandlerContext ctx) {
         LOG.warn(
-                "{} opens more streams than it may, takes no refusal, and is disconnected",
+                "closing connection to {}: it keeps exceeding the concurrent stream limit",
                 ctx.channel().remoteAddress());
         var unused = ctx.close();
     }
@@ -123,7 +123,7 @@ final class FrameWatch extends Http2FrameListenerDecorator {
             return;
         }
         endedForPings = true;
-        LOG.warn("{} pings too often and is told to go away", ctx.channel().remoteAddress());
+        LOG.warn("sending GOAWAY to {}: too many pings", ctx.channel().remoteAddress());
         http2.goAway(
                         ctx,
                         http2.connection().remote().lastStreamCreated(),

@@ -98,7 +98,7 @@ final class Http1Guard extends ChannelDuplexHandler {
         ReferenceCountUtil.release(msg);
         if (ctx.channel().isActive()) {
             LOG.warn(
-                    "{} has more than {} requests unanswered and is disconnected",
+                    "closing connection to {}: more than {} pipelined requests",
                     ctx.channel().remoteAddress(),
                     MAX_UNANSWERED);
             ctx.close().addListener(ChannelFutureListener.FIRE_EXCEPTION_ON_FAILURE);

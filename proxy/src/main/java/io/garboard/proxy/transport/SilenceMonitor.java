@@ -70,7 +70,7 @@ final class SilenceMonitor {
     private void closeIfStillSilent(long heardBeforeNanos) {
         if (lastHeardNanos.getAsLong() == heardBeforeNanos) {
             LOG.warn(
-                    "{} has not answered a ping and is disconnected",
+                    "closing connection to {}: keepalive ping timed out",
                     ctx.channel().remoteAddress());
             ctx.close().addListener(ChannelFutureListener.FIRE_EXCEPTION_ON_FAILURE);
         } else {

@@ -42,6 +42,6 @@ class CertificateTrustTest {
         List<X509Certificate> certificates = publiclyTrusted();
         assertThat(certificates).isNotEmpty().noneMatch(certificate -> isTrusted(trust, certificate));
         assertThatThrownBy(() -> trust.checkClientTrusted(new X509Certificate[] {certificates.get(0)}, "RSA"))
-                .hasMessageContaining("no authority is named");
+                .hasMessageContaining("no trusted CA is configured");
     }
 }
