@@ -52,8 +52,9 @@ public final class ExtractionDirectory implements AutoCloseable {
             return temporary;
         }
         temporary.close();
-        throw new IOException("neither " + storageDirectory + " nor " + parent + " has room and lets files be executed:"
-                + " set -Djava.io.tmpdir to a directory that is not mounted noexec");
+        throw new IOException("neither " + storageDirectory + " nor " + parent
+                + " has free space and allows execution: set -Djava.io.tmpdir to a directory that is"
+                + " not mounted noexec");
     }
 
     static boolean allowsExecution(Path directory) throws IOException {

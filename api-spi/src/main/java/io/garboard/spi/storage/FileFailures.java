@@ -24,8 +24,8 @@ public final class FileFailures {
         Kind kind = saysNoRoom(failure) ? Kind.FULL : kindOfUnexplained(file);
         String advice =
                 switch (kind) {
-                    case FULL -> "make room on the disk";
-                    case REFUSED -> "let the user that the server runs as read and write it";
+                    case FULL -> "free some disk space";
+                    case REFUSED -> "give the server's user read and write permission";
                     case CORRUPT, TRANSIENT -> "check the disk";
                 };
         return new StorageException(kind, what + ": " + failure + ": " + advice, failure);
