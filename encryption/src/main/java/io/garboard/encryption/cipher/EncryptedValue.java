@@ -122,7 +122,7 @@ final class EncryptedValue {
                     UNKNOWN_VERSION,
                     0,
                     "the encrypted value has format version " + Byte.toUnsignedInt(bytes[offset + VERSION_OFFSET])
-                            + " (known: " + VERSION + "): a newer version of Garboard wrote it, or it is damaged");
+                            + " (known: " + VERSION + "): a newer version of Garboard wrote it, or it is corrupt");
         }
         if (length < ValueCipher.OVERHEAD_BYTES) {
             throw new ValueCipherException(

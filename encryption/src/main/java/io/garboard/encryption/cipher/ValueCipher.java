@@ -200,7 +200,7 @@ public final class ValueCipher {
                 wrongKey ? WRONG_KEY : KEY_UNAVAILABLE,
                 epoch,
                 "needs a key that is not unwrapped: "
-                        + failure.map(Throwable::getMessage).orElse("the key service has not been asked yet"));
+                        + failure.map(Throwable::getMessage).orElse("the key service has not been contacted yet"));
     }
 
     /** {@code written} is what the workspace answered. */
@@ -362,7 +362,9 @@ public final class ValueCipher {
                 return written;
             } catch (AEADBadTagException e) {
                 throw new ValueCipherException(
-                        NOT_AUTHENTIC, by.epoch, "is not authentic: it was changed, or moved here from another key");
+                        NOT_AUTHENTIC,
+                        by.epoch,
+                        "failed authentication: it was modified, or moved here from another key");
             }
         }
 

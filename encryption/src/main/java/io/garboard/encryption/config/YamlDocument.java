@@ -135,7 +135,7 @@ public final class YamlDocument {
         Map<String, NodeTuple> all = new LinkedHashMap<>();
         for (NodeTuple field : mapping.getValue()) {
             if (!(field.getKeyNode() instanceof ScalarNode key)) {
-                throw new InvalidConfigException(at(field.getKeyNode()) + "a key has to be a single value");
+                throw new InvalidConfigException(at(field.getKeyNode()) + "a key must be a single value");
             }
             if (key.getValue().equals("<<")) {
                 for (NodeTuple merged : merged(field.getValueNode())) {
@@ -144,7 +144,7 @@ public final class YamlDocument {
                     all.put(key(merged), merged);
                 }
             } else {
-                noteConflict(own.put(key.getValue(), field), field, "is there twice; remove one");
+                noteConflict(own.put(key.getValue(), field), field, "is duplicated; remove one");
             }
         }
         all.putAll(own);

@@ -59,7 +59,7 @@ public final class YamlSection {
         this.name = name;
         this.node = node;
         if (!(node instanceof MappingNode mapping)) {
-            throw failure(node, name + " has to be a mapping of keys to values");
+            throw failure(node, name + " must be a mapping of keys to values");
         }
         for (NodeTuple tuple : mapping.getValue()) {
             String key = YamlDocument.key(tuple);
@@ -101,7 +101,7 @@ public final class YamlSection {
             return fallback;
         }
         if (!(value instanceof SequenceNode sequence)) {
-            throw failure(value, key + " has to be a list");
+            throw failure(value, key + " must be a list");
         }
         List<String> texts = new ArrayList<>();
         for (Node item : sequence.getValue()) {
@@ -192,7 +192,7 @@ public final class YamlSection {
 
     private String scalar(@Nullable Node value, String what) throws InvalidConfigException {
         if (!(value instanceof ScalarNode scalar)) {
-            throw failure(value == null ? node : value, what + " has to be a single value");
+            throw failure(value == null ? node : value, what + " must be a single value");
         }
         return scalar.getValue();
     }

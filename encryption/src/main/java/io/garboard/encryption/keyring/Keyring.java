@@ -165,7 +165,7 @@ public record Keyring(Id id, long generation, int activeEpoch, List<Epoch> epoch
         if (message.getVersion() != FORMAT_VERSION) {
             throw new FormatException(
                     "keyring of version " + Integer.toUnsignedString(message.getVersion()) + " (expected: "
-                            + FORMAT_VERSION + "): written by a newer version of Garboard, or damaged",
+                            + FORMAT_VERSION + "): written by a newer version of Garboard, or corrupt",
                     null);
         }
         if (message.getId().size() != Id.SIZE_BYTES) {
@@ -180,7 +180,7 @@ public record Keyring(Id id, long generation, int activeEpoch, List<Epoch> epoch
                     message.getActiveEpoch(),
                     message.getEpochsList().stream().map(Epoch::of).toList());
         } catch (IllegalArgumentException e) {
-            throw new FormatException("damaged keyring: " + e.getMessage(), e);
+            throw new FormatException("corrupt keyring: " + e.getMessage(), e);
         }
     }
 

@@ -132,7 +132,7 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
                 ? describe(failure)
                 : now.failure(now.keyring().activeEpoch())
                         .map(KeyringUnwrapper::describe)
-                        .orElse("it has not been asked yet");
+                        .orElse("it has not been contacted yet");
         String expiry = expired
                 ? "keys were wiped from memory " + settings.keepMillis() / 1000
                         + " s after the key service last answered; "
@@ -197,7 +197,8 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
             throws KeyServiceException {
         Optional<KeyServiceException> failure =
                 known.keyring().id().equals(ring.id()) ? known.failure(epoch.number()) : Optional.empty();
-        throw failure.orElseGet(() -> new KeyServiceException(UNAVAILABLE, "the key service has not been asked yet"));
+        throw failure.orElseGet(
+                () -> new KeyServiceException(UNAVAILABLE, "the key service has not been contacted yet"));
     }
 
     /** Drops the keyring and wipes its seeds: there is no encryption any more. */
@@ -233,9 +234,9 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
                 long pauseMillis = step();
                 String failure = serviceStatus().failure();
                 if (lastFailure.isEmpty() && !failure.isEmpty()) {
-                    LOG.warn("key service does not work: {}", failure);
+                    LOG.warn("key service failed: {}", failure);
                 } else if (!lastFailure.isEmpty() && failure.isEmpty()) {
-                    LOG.info("key service works again");
+                    LOG.info("key service recovered");
                 }
                 lastFailure = failure;
                 if (work.tryAcquire(pauseMillis, TimeUnit.MILLISECONDS)) {

@@ -129,8 +129,8 @@ final class KmsV2KeyService implements KeyEncryptionService {
     private KeyServiceException notAuthentic(WrappedKey wrapped) {
         return new KeyServiceException(
                 WRONG_KEY,
-                "what " + contract.name() + " should decrypt with key " + wrapped.keyId()
-                        + " is not authentic: it was changed, or wrapped for another place");
+                contract.name() + " cannot decrypt with key " + wrapped.keyId()
+                        + ": the ciphertext failed authentication; it was modified, or wrapped for another context");
     }
 
     @Override

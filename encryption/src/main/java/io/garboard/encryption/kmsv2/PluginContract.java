@@ -60,7 +60,7 @@ final class PluginContract {
         for (Map.Entry<String, ByteString> annotation :
                 response.getAnnotationsMap().entrySet()) {
             if (!DOMAIN_NAME.matcher(annotation.getKey()).matches()) {
-                throw invalid("answered with an annotation whose key is no domain name");
+                throw invalid("answered with an annotation whose key is not a domain name");
             }
             annotationsBytes +=
                     annotation.getKey().length() + annotation.getValue().size();

@@ -119,13 +119,13 @@ public final class LocalKeyFile {
     List<LocalKey> read() throws IOException {
         checkPermissions();
         if (Files.size(path) > SIZE_BYTES_MAX) {
-            throw new BadKeyFileException(path + " is no key file: it is larger than 1 MiB");
+            throw new BadKeyFileException(path + " is not a key file: it is larger than 1 MiB");
         }
         byte[] text = TextFiles.readSecret(path);
         try {
             return KeyFileFormat.read(text);
         } catch (IllegalArgumentException e) {
-            throw new BadKeyFileException(path + " is no key file: " + e.getMessage());
+            throw new BadKeyFileException(path + " is not a key file: " + e.getMessage());
         } finally {
             Arrays.fill(text, (byte) 0);
         }
@@ -140,7 +140,7 @@ public final class LocalKeyFile {
         if (!OWNER_ONLY.containsAll(permissions) && !isSharedByRoot()) {
             throw new ReadableByOthersException("key file " + path + " has mode "
                     + PosixFilePermissions.toString(permissions)
-                    + ", so others than its owner may use it: run chmod 0600 " + path
+                    + ", so users other than its owner can access it: run chmod 0600 " + path
                     + " (on a Secret volume, set defaultMode: 0440), and if somebody may have read it, rotate the key");
         }
     }

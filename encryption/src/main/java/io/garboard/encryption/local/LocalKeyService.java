@@ -59,14 +59,14 @@ final class LocalKeyService implements KeyEncryptionService {
                     .orElseThrow(() -> new KeyServiceException(
                             WRONG_KEY,
                             "key file " + path + " does not hold key " + wrapped.keyId()
-                                    + ": bring back the file that does"));
+                                    + ": restore the file that does"));
             return wrapping.unwrap(key.key(), wrapped.bytes(), context);
         } catch (AEADBadTagException e) {
             throw new KeyServiceException(
                     WRONG_KEY,
-                    "what key " + wrapped.keyId() + " of key file " + path
-                            + " should unwrap is not authentic: it was changed, or wrapped for another place, or by"
-                            + " another key of that name");
+                    "key " + wrapped.keyId() + " of key file " + path
+                            + " cannot unwrap: the ciphertext failed authentication; it was modified, or wrapped"
+                            + " for another context or by another key of that name");
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("AES-GCM failed: " + e.getClass().getName(), e);
         } finally {
@@ -84,8 +84,9 @@ final class LocalKeyService implements KeyEncryptionService {
         } catch (NoSuchFileException e) {
             throw new KeyServiceException(
                     UNAVAILABLE,
-                    "there is no key file " + path + ": bring it back, or make a first one with"
-                            + " 'garboard keyring init-local --file " + path + "'",
+                    "there is no key file " + path
+                            + ": restore it, or create a new one with 'garboard keyring init-local --file " + path
+                            + "'",
                     e);
         } catch (LocalKeyFile.ReadableByOthersException | LocalKeyFile.BadKeyFileException e) {
             throw new KeyServiceException(REFUSED, String.valueOf(e.getMessage()));

@@ -107,7 +107,7 @@ final class EncryptionController implements AutoCloseable {
                 | RuntimeException e) {
             String trouble = e instanceof UnusableValueException ? "keys are missing" : String.valueOf(e.getMessage());
             if (!trouble.equals(lastTrouble)) {
-                LOG.warn("encryption cannot be brought further, trying again: {}", trouble);
+                LOG.warn("encryption maintenance failed, retrying: {}", trouble);
             }
             lastTrouble = trouble;
             return TROUBLE_MILLIS;
@@ -123,7 +123,7 @@ final class EncryptionController implements AutoCloseable {
         if (!peers.isInForce(state) && mayAdoptSettings(state)) {
             keyrings.adoptSettings(state);
             LOG.info(
-                    "secret prefixes are now {}, before that {}: stored values follow in the background",
+                    "secret prefixes are now {}, previously {}: stored values are rewritten in the background",
                     settings.prefixes(),
                     texts(state.getSecretPrefixesList()));
             return 1;
@@ -146,7 +146,8 @@ final class EncryptionController implements AutoCloseable {
         List<String> dissenters = peers.dissenters(peers.ask());
         if (!dissenters.isEmpty() && !dissenters.equals(lastDissenters)) {
             LOG.warn(
-                    "the encryption configurations of members differ, here {}, otherwise at {}; in force is {}",
+                    "members have different encryption configurations: this member has {}, differing"
+                            + " members are {}, in effect is {}",
                     settings.prefixes(),
                     dissenters,
                     texts(state.getSecretPrefixesList()));
@@ -186,7 +187,7 @@ final class EncryptionController implements AutoCloseable {
         EncryptionState after = KeyringAdminService.await(callback -> core.rewrite(step, callback));
         if (after.getReencryption().getComplete()) {
             LOG.info(
-                    "all stored values are as they should be: rewritten={} unreadable={}",
+                    "re-encryption finished: rewritten={} unreadable={}",
                     after.getReencryption().getRewritten(),
                     after.getReencryption().getUnreadable());
         }

@@ -111,14 +111,14 @@ public final class KeyringAdminService {
             try {
                 return change.make();
             } catch (OutdatedException e) {
-                LOG.debug("the keyring was changed meanwhile: once more");
+                LOG.debug("the keyring was modified concurrently: try again");
             } catch (KeyServiceException e) {
                 throw new KeyringChangeException("key service: " + e.kind() + ": " + e.getMessage());
             } catch (InterruptedException e) {
                 throw stopping();
             }
         }
-        throw new KeyringChangeException("the keyring is being changed all the time");
+        throw new KeyringChangeException("too many concurrent keyring changes");
     }
 
     private static KeyringChangeException stopping() {
@@ -175,7 +175,7 @@ public final class KeyringAdminService {
             throws KeyringChangeException, OutdatedException, InterruptedException {
         int epoch = keyring.newest().number();
         replace(state, keyring.activated(epoch), true);
-        LOG.info("values are now written with epoch {}: stored ones follow in the background", epoch);
+        LOG.info("values are now written with epoch {}: stored values are re-encrypted in the background", epoch);
     }
 
     /** Starts re-encryption again from the first row. */
@@ -253,7 +253,7 @@ public final class KeyringAdminService {
         try {
             return answer.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (TimeoutException e) {
-            throw new KeyringChangeException("no answer from the log within " + TIMEOUT_SECONDS + " s");
+            throw new KeyringChangeException("the Raft proposal timed out after " + TIMEOUT_SECONDS + " s");
         } catch (ExecutionException e) {
             if (e.getCause() instanceof OutdatedException outdated) {
                 throw outdated;

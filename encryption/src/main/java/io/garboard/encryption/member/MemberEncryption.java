@@ -186,7 +186,7 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
         try {
             var unused = timer.schedule(task, delay, unit);
         } catch (RejectedExecutionException e) {
-            LOG.debug("closed while something was to be tried again");
+            LOG.debug("closed with a retry pending");
         }
     }
 

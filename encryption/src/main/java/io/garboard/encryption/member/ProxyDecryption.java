@@ -62,7 +62,7 @@ public final class ProxyDecryption {
                         cipher.decrypt(keyring(header, row), row.getKey().toByteArray(), value.toByteArray()));
             } catch (ValueCipherException e) {
                 throw new IOException(
-                        "the value at revision " + row.getModRevision() + " is damaged: " + e.getMessage()
+                        "the value at revision " + row.getModRevision() + " is corrupt: " + e.getMessage()
                                 + ". Use another snapshot",
                         e);
             }

@@ -82,7 +82,7 @@ final class KeyStoreKeyService implements KeyEncryptionService {
             KeyStore store = opener.open();
             if (number(wrapped.keyId()).isEmpty() || !store.isKeyEntry(wrapped.keyId())) {
                 throw new KeyServiceException(
-                        WRONG_KEY, opener.name() + " does not hold key " + wrapped.keyId() + ": bring it back");
+                        WRONG_KEY, opener.name() + " does not hold key " + wrapped.keyId() + ": restore it");
             }
             Key key = aes(store, wrapped.keyId());
             try {
@@ -91,8 +91,9 @@ final class KeyStoreKeyService implements KeyEncryptionService {
                 // Tokens tell damaged bytes in many ways; whether the token works shows in listing its keys, above.
                 throw new KeyServiceException(
                         WRONG_KEY,
-                        "what key " + wrapped.keyId() + " of " + opener.name()
-                                + " should unwrap is not authentic: it was changed, or wrapped for another place ("
+                        "key " + wrapped.keyId() + " of " + opener.name()
+                                + " cannot unwrap: the ciphertext failed authentication; it was modified, or wrapped"
+                                + " for another context ("
                                 + e.getClass().getSimpleName() + ")");
             }
         });
@@ -119,7 +120,7 @@ final class KeyStoreKeyService implements KeyEncryptionService {
                         Long.compare(number(one).getAsLong(), number(other).getAsLong()));
         return newest.orElseThrow(() -> new KeyServiceException(
                 REFUSED,
-                opener.name() + " holds no key labelled " + prefix + "NUMBER: make an AES-256 key of that label"));
+                opener.name() + " holds no key labelled " + prefix + "NUMBER: create an AES-256 key of that label"));
     }
 
     private OptionalLong number(String label) {
@@ -132,7 +133,7 @@ final class KeyStoreKeyService implements KeyEncryptionService {
     private Key aes(KeyStore store, String label) throws KeyServiceException, GeneralSecurityException {
         Key key = opener.key(store, label);
         if (key == null || !key.getAlgorithm().equals("AES")) {
-            throw new KeyServiceException(REFUSED, "key " + label + " of " + opener.name() + " is no AES key");
+            throw new KeyServiceException(REFUSED, "key " + label + " of " + opener.name() + " is not an AES key");
         }
         return key;
     }
@@ -145,17 +146,17 @@ final class KeyStoreKeyService implements KeyEncryptionService {
         try {
             result = calls.submit(call::call);
         } catch (RejectedExecutionException e) {
-            throw unavailable("hangs: " + (CALLS_MAX + WAITING_MAX) + " calls have not ended", e);
+            throw unavailable("is not responding: " + (CALLS_MAX + WAITING_MAX) + " calls are still blocked", e);
         }
         try {
             return result.get(timeoutMillis, TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {
             result.cancel(true);
-            throw unavailable("did not answer within " + timeoutMillis + " ms", e);
+            throw unavailable("timed out after " + timeoutMillis + " ms", e);
         } catch (InterruptedException e) {
             result.cancel(true);
             Thread.currentThread().interrupt();
-            throw unavailable("was not waited for: interrupted", e);
+            throw unavailable("call was interrupted", e);
         } catch (ExecutionException e) {
             throw failure(e);
         }

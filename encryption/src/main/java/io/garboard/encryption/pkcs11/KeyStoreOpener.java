@@ -131,7 +131,7 @@ interface KeyStoreOpener {
                 present = sun.configure(configFile.toString());
             } catch (InvalidParameterException e) {
                 throw new KeyServiceException(
-                        REFUSED, configFile + " is no configuration of SunPKCS11: " + e.getMessage(), e);
+                        REFUSED, configFile + " is not a valid SunPKCS11 configuration: " + e.getMessage(), e);
             } catch (ProviderException e) {
                 throw new KeyServiceException(
                         UNAVAILABLE, "the token of " + configFile + " cannot be used: " + e.getMessage() + cause(e), e);

@@ -134,7 +134,7 @@ public final class SharedEncryption implements EncryptionService, AutoCloseable 
             leads = false;
             String trouble = String.valueOf(e.getMessage());
             if (!trouble.equals(lastTrouble)) {
-                LOG.warn("the other proxies cannot be told of this one: {}", trouble);
+                LOG.warn("failed to register this proxy in the upstream: {}", trouble);
             }
             lastTrouble = trouble;
         }
@@ -365,7 +365,7 @@ public final class SharedEncryption implements EncryptionService, AutoCloseable 
         TxnRequest.Builder txn = TxnRequest.newBuilder().addCompare(now.isCurrent());
         try {
             var unused = Answers.<EncryptionState>await(callback -> shared.replace(txn, List.of(), next, callback));
-            LOG.info("nothing is left that was encrypted below {}", Prefix.texts(state.getFormerPrefixesList()));
+            LOG.info("no encrypted values remain under {}", Prefix.texts(state.getFormerPrefixesList()));
         } catch (RefusedException e) {
             if (e.error() != EtcdError.ENCRYPTION_CHANGED) {
                 throw e;
@@ -422,7 +422,7 @@ public final class SharedEncryption implements EncryptionService, AutoCloseable 
             askedRevision = all.revision();
             done.accept(answers);
         } catch (IOException e) {
-            throw new IllegalStateException("the other proxies cannot be asked: " + e.getMessage(), e);
+            throw new IllegalStateException("failed to query the other proxies: " + e.getMessage(), e);
         }
     }
 

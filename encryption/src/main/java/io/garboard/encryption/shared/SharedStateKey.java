@@ -102,7 +102,7 @@ final class SharedStateKey {
         } catch (IOException e) {
             callback.fail(
                     EtcdError.UPSTREAM_FAILED,
-                    "the state of encryption in " + SharedState.KEY.toStringUtf8() + " cannot be read");
+                    "the encryption state in " + SharedState.KEY.toStringUtf8() + " cannot be read");
             return;
         }
         callback.fail(EtcdError.ENCRYPTION_CHANGED);

@@ -92,9 +92,9 @@ final class VaultClient {
         try {
             return new Answer(pending.get(timeoutMillis, TimeUnit.MILLISECONDS));
         } catch (ExecutionException e) {
-            throw new KeyServiceException(UNAVAILABLE, name() + " was not reached: " + e.getCause(), e);
+            throw new KeyServiceException(UNAVAILABLE, name() + " is unreachable: " + e.getCause(), e);
         } catch (TimeoutException e) {
-            throw new KeyServiceException(UNAVAILABLE, name() + " did not answer within " + timeoutMillis + " ms", e);
+            throw new KeyServiceException(UNAVAILABLE, name() + " timed out after " + timeoutMillis + " ms", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new KeyServiceException(UNAVAILABLE, "interrupted while waiting for " + name(), e);

@@ -117,8 +117,8 @@ final class VaultKeyService implements KeyEncryptionService {
     private KeyServiceException notAuthentic(WrappedKey wrapped) {
         return new KeyServiceException(
                 WRONG_KEY,
-                "what " + client.name() + " should decrypt with key " + wrapped.keyId()
-                        + " is not authentic: it was changed, or wrapped for another place");
+                client.name() + " cannot decrypt with key " + wrapped.keyId()
+                        + ": the ciphertext failed authentication; it was modified, or wrapped for another context");
     }
 
     private KeyServiceException invalid(String operation, String what) {

@@ -34,7 +34,7 @@ final class VaultToken {
         }
         String stripped = token.strip();
         if (!stripped.chars().allMatch(c -> c > ' ' && c < 127)) {
-            throw new KeyServiceException(REFUSED, "what is in " + source() + " is no token");
+            throw new KeyServiceException(REFUSED, "what is in " + source() + " is not a token");
         }
         return stripped;
     }

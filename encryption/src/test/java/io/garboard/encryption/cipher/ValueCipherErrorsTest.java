@@ -53,7 +53,7 @@ final class ValueCipherErrorsTest {
         UnwrappedKeyring keyring = Keyrings.open();
         byte[] changed = cipher.encrypt(keyring, KEY, VALUE);
         changed[changed.length - 1]++;
-        assertRefused(keyring, changed, Kind.NOT_AUTHENTIC, "epoch 1", "kek-1", "not authentic");
+        assertRefused(keyring, changed, Kind.NOT_AUTHENTIC, "epoch 1", "kek-1", "failed authentication");
     }
 
     @Test
@@ -75,7 +75,7 @@ final class ValueCipherErrorsTest {
         byte[] value = cipher.encrypt(Keyrings.open(service, keyring), KEY, VALUE);
         service.failWith(KeyServiceException.Kind.UNAVAILABLE);
         assertRefused(Keyrings.open(service, keyring), value, Kind.KEY_UNAVAILABLE, "epoch 1", "kek-1", "UNAVAILABLE");
-        assertRefused(UnwrappedKeyring.stillWrapped(keyring), value, Kind.KEY_UNAVAILABLE, "has not been asked");
+        assertRefused(UnwrappedKeyring.stillWrapped(keyring), value, Kind.KEY_UNAVAILABLE, "has not been contacted");
     }
 
     @Test

@@ -139,16 +139,16 @@ final class EncryptionConfigFileTest {
             delimiter = '|',
             value = {
                 "''|test.yaml is empty",
-                "'- a'|the configuration has to be a mapping",
+                "'- a'|the configuration must be a mapping",
                 "'a: ['|is not YAML",
                 "'prefixes: [/a]'|'keyService' is missing",
-                "'keyService: x'|keyService has to be a mapping",
+                "'keyService: x'|keyService must be a mapping",
                 "'keyService: {}'|'provider' is missing in keyService",
                 "'keyService: {provider: local}'|provider 'local' needs 'keyFile'",
-                "'keyService: {provider: local, keyFile: [a]}'|keyFile has to be a single value",
+                "'keyService: {provider: local, keyFile: [a]}'|keyFile must be a single value",
                 "'{keyService: {provider: local, keyFile: /k}, prefixes: []}'|prefixes is empty",
                 "'{keyService: {provider: local, keyFile: /k}, prefixes: [\"\"]}'|an empty prefix would be every key",
-                "'{keyService: {provider: local, keyFile: /k}, prefixes: /a}'|prefixes has to be a list",
+                "'{keyService: {provider: local, keyFile: /k}, prefixes: /a}'|prefixes must be a list",
                 "'{keyService: {provider: local, keyFile: /k}, prefixes: [/a/b, /a]}'|'/a/b' is covered by '/a'",
                 "'{keyService: {provider: local, keyFile: /k}, dataKeyRotation: 30}'|ms, s, m, h or d, or never",
                 "'{keyService: {provider: local, keyFile: /k}, dataKeyRotation: 1s}'|dataKeyRotation: '1s' (expected",
@@ -157,7 +157,7 @@ final class EncryptionConfigFileTest {
                 "'{keyService: {provider: local, keyFile: /k}, openedValuesMiB: 32MiB}'|openedValuesMiB: '32MiB' (exp",
                 "'{keyService: {provider: local, keyFile: /k}, passThroughKubernetesEncrypted: maybe}'|true or false",
                 "'{keyService: {provider: local, keyFile: /k, timeout: 0s}}'|timeout: '0s'",
-                "'{keyService: {provider: local, keyFile: /k}, keyService: {}}'|'keyService' is there twice"
+                "'{keyService: {provider: local, keyFile: /k}, keyService: {}}'|'keyService' is duplicated"
             })
     void whatIsWrongIsSaid(String text, String says) {
         InvalidConfigException failure =

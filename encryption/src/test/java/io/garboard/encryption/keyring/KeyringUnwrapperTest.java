@@ -55,7 +55,7 @@ final class KeyringUnwrapperTest {
         int calls = service.calls().size();
         unwrapper.accept(keyring);
         assertThat(service.calls()).hasSize(calls);
-        assertThat(unwrapper.reason()).contains("has not been asked yet");
+        assertThat(unwrapper.reason()).contains("has not been contacted yet");
         unwrapper.step();
         assertThat(unwrapped().unwrappedEpochs()).containsExactly(1, 2);
         assertThat(isReady()).isTrue();

@@ -232,8 +232,8 @@ class DecryptingBufferTest {
         kv.range(INTERNAL, EVERYTHING, sent, outcome);
         assertThat(outcome.text)
                 .isEqualTo("garboard: value of key \"/secrets/120\" at revision 2120: the value of epoch 1"
-                        + " (key service 'none', key kek-1) is not authentic: it was changed, or moved here from another"
-                        + " key");
+                        + " (key service 'none', key kek-1) failed authentication: it was modified, or moved"
+                        + " here from another key");
         assertThat(sent.isEmpty()).isTrue();
     }
 

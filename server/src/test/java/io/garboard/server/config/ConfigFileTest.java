@@ -214,7 +214,7 @@ class ConfigFileTest {
         ServerConfig config = load("name: a\nname: b\n<<: {name: c}\nenable-pprof: true\nproxy: off\n---\nname: d");
         assertThat(config.core().name()).isEqualTo("b");
         assertThat(String.join("\n", config.warnings()))
-                .contains("twice", "put << first", "pprof has no effect", "v2 API", "first YAML document");
+                .contains("duplicated", "put << first", "pprof has no effect", "v2 API", "first YAML document");
     }
 
     @Test

@@ -60,7 +60,7 @@ class TamperingTest {
         tamper((own, other) -> own.substring(0, own.size() - 1)
                 .concat(ByteString.copyFrom(new byte[] {(byte) (own.byteAt(own.size() - 1) ^ 1)})));
 
-        assertThat(read()).startsWith("VALUE_UNREADABLE").contains("not authentic");
+        assertThat(read()).startsWith("VALUE_UNREADABLE").contains("failed authentication");
     }
 
     @Test
@@ -125,7 +125,11 @@ class TamperingTest {
                 Requests.watch(member.member, "s1")
             }) {
                 assertThat(answer)
-                        .contains("\"s1\" at revision 2", "epoch 1", "key service 'local', key ", "not authentic");
+                        .contains(
+                                "\"s1\" at revision 2",
+                                "epoch 1",
+                                "key service 'local', key ",
+                                "failed authentication");
             }
             assertThat(Requests.get(member.member, "s2")).isEqualTo("value of s2");
             assertThat(Requests.watch(member.member, "s2")).isEqualTo("value of s2");
