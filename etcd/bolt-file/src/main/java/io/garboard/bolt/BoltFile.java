@@ -143,12 +143,12 @@ public final class BoltFile implements Closeable {
     /** Reads a page with all that it spans; into {@code into} if it has the room. */
     ByteBuffer page(long number, @Nullable ByteBuffer into) throws IOException {
         if (number < 2 || number >= pages) {
-            throw damaged("page " + number + " is pointed to, and there are " + pages);
+            throw damaged("page " + number + " is out of range; the page count is " + pages);
         }
         ByteBuffer page = read(number, 1, into);
         long spanned = 1 + Integer.toUnsignedLong(page.getInt(Format.OVERFLOW_AT));
         if (page.getLong(0) != number || number + spanned > pages || spanned * pageBytes > Integer.MAX_VALUE) {
-            throw damaged("page " + number + " has a damaged header");
+            throw damaged("page " + number + " has a corrupt header");
         }
         return spanned == 1 ? page : read(number, (int) spanned, page);
     }
@@ -166,7 +166,7 @@ public final class BoltFile implements Closeable {
             readFully(channel, page, number * pageBytes);
         }
         if (page.hasRemaining()) {
-            throw damaged("it ends before page " + (number + count) + ": it has been cut off");
+            throw damaged("it ends before page " + (number + count) + ": it is truncated");
         }
         return page.flip();
     }
@@ -197,7 +197,7 @@ public final class BoltFile implements Closeable {
     }
 
     private static BoltFormatException damaged(Path path, String what) {
-        return new BoltFormatException(path + " is damaged: " + what);
+        return new BoltFormatException(path + " is corrupt: " + what);
     }
 
     @Override
@@ -217,13 +217,13 @@ public final class BoltFile implements Closeable {
             }
             Meta newer = first == null || (second != null && second.transaction > first.transaction) ? second : first;
             if (newer == null) {
-                throw new BoltFormatException(path + " is no database of bbolt, or damaged at its beginning");
+                throw new BoltFormatException(path + " is not a bbolt database, or its meta pages are corrupt");
             }
             if (newer.pages * newer.pageBytes > channel.size()) {
                 throw damaged(
                         path,
                         "it has " + channel.size() + " of " + newer.pages * newer.pageBytes
-                                + " bytes: it has been cut off");
+                                + " bytes: it is truncated");
             }
             return newer;
         }

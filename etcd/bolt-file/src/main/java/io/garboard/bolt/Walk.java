@@ -43,7 +43,7 @@ final class Walk {
 
     private void walk(long number, int depth) throws IOException {
         if (depth == DEPTH_MAX) {
-            throw file.damaged("page " + number + " lies too deep");
+            throw file.damaged("page " + number + " is nested too deeply");
         }
         if (depth == pages.size()) {
             pages.add(null);
@@ -90,7 +90,7 @@ final class Walk {
     private int count(ByteBuffer page, long number) throws IOException {
         int count = Short.toUnsignedInt(page.getShort(Format.COUNT_AT));
         if (entryAt(count) > page.limit()) {
-            throw file.damaged("page " + number + " has more entries than room");
+            throw file.damaged("page " + number + " has more entries than fit");
         }
         return count;
     }
@@ -98,7 +98,7 @@ final class Walk {
     /** Gives the entries of a leaf, which may be a part of another page. */
     void leaf(ByteBuffer page, long number) throws IOException {
         if (page.limit() < Format.PAGE_HEADER_BYTES || page.getShort(Format.FLAGS_AT) != Format.LEAF) {
-            throw file.damaged("the rows beside a bucket's name are no leaf");
+            throw file.damaged("an inline bucket is not a leaf page");
         }
         int count = count(page, number);
         for (int i = 0; i < count; i++) {
@@ -111,7 +111,7 @@ final class Walk {
             int valueAt = (int) keyAt + keyBytes;
             int valueBytes = page.getInt(at + 12);
             if (valueBytes < 0 || valueBytes > page.limit() - valueAt) {
-                throw file.damaged("page " + number + " has a value that is not on it");
+                throw file.damaged("page " + number + " has a value that is out of bounds");
             }
             int limit = page.limit();
             page.limit(valueAt + valueBytes).position(valueAt);
@@ -126,7 +126,7 @@ final class Walk {
 
     private byte[] bytes(ByteBuffer page, long number, long at, int length) throws IOException {
         if (length <= 0 || at > page.limit() || length > page.limit() - at) {
-            throw file.damaged("page " + number + " has a key that is not on it");
+            throw file.damaged("page " + number + " has a key that is out of bounds");
         }
         byte[] bytes = new byte[length];
         page.get((int) at, bytes);

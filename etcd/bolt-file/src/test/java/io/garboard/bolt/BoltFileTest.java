@@ -168,6 +168,6 @@ class BoltFileTest {
     @Test
     void aFileOfSomethingElseIsSaidToBeNone() throws IOException {
         Path path = Files.write(directory.resolve("notes"), new byte[10_000]);
-        assertThatThrownBy(() -> BoltFile.open(path)).hasMessageContaining("is no database of bbolt");
+        assertThatThrownBy(() -> BoltFile.open(path)).hasMessageContaining("is not a bbolt database");
     }
 }

@@ -159,8 +159,8 @@ final class DirectCall implements UpstreamCall {
         } else if (end || !"200".contentEquals(String.valueOf(headers.status()))) {
             connection.forget(stream);
             end(
-                    Status.UNAVAILABLE.withDescription(
-                            "the upstream answered with HTTP status " + headers.status() + ", as no etcd does"),
+                    Status.UNAVAILABLE.withDescription("the upstream answered with HTTP status " + headers.status()
+                            + "; check that it is an etcd endpoint"),
                     false);
         }
     }

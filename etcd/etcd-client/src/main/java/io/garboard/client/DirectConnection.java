@@ -124,7 +124,7 @@ final class DirectConnection implements UpstreamConnection {
         var unused = loop.schedule(
                 () -> {
                     if (context == null) {
-                        close("no handshake within " + dialMillis + " ms");
+                        close("handshake timed out after " + dialMillis + " ms");
                     }
                 },
                 dialMillis,
@@ -201,7 +201,7 @@ final class DirectConnection implements UpstreamConnection {
         int stream = http2.local().incrementAndGetNextStreamId();
         if (stream < 0) {
             // All numbers are used up: the next call gets a new connection.
-            close("the connection has had all the streams that it can");
+            close("the connection has run out of stream IDs");
             listener.ended(lost(), true);
             return;
         }
@@ -439,7 +439,7 @@ final class DirectConnection implements UpstreamConnection {
         @Override
         public void onGoAwayReceived(int lastStreamId, long errorCode, ByteBuf debugData) {
             closed = true;
-            closeReason = "the upstream closes the connection";
+            closeReason = "the upstream is closing the connection";
             List<Integer> unseen = new ArrayList<>();
             calls.keySet().stream().filter(stream -> stream > lastStreamId).forEach(unseen::add);
             unseen.forEach(stream -> end(stream, lost(), true));

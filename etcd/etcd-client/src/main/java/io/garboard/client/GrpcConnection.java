@@ -77,7 +77,7 @@ final class GrpcConnection implements UpstreamConnection {
         var unused = loop.schedule(
                 () -> {
                     if (!ready) {
-                        close("no handshake within " + dialMillis + " ms");
+                        close("handshake timed out after " + dialMillis + " ms");
                     }
                 },
                 dialMillis,

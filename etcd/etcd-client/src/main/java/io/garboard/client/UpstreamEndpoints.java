@@ -84,7 +84,7 @@ final class UpstreamEndpoints {
     /** Has another one asked from now on, unless somebody else has seen to it. */
     void change(int from, int to, String why) {
         if (from != to && current.compareAndSet(from, to)) {
-            LOG.warn("asking {} of the upstream from now on, and not {}: {}", urls.get(to), urls.get(from), why);
+            LOG.warn("switching to upstream endpoint {} from {}: {}", urls.get(to), urls.get(from), why);
             // Nobody asks it how it is from now on, so nobody would notice that what is still open there is dead.
             abandon(from, why);
         }
@@ -165,7 +165,7 @@ final class UpstreamEndpoints {
     }
 
     void close() {
-        abandonAll("the proxy stops");
+        abandonAll("the proxy is stopping");
     }
 
     /** The connections of one event loop, and confined to it. */

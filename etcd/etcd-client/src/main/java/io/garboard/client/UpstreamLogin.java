@@ -111,7 +111,7 @@ final class UpstreamLogin {
         } else {
             Status status = failure instanceof RefusedException refusal
                     ? Status.fromCodeValue(refusal.error().code().number()).withDescription(refusal.getMessage())
-                    : Status.UNAVAILABLE.withDescription("no answer to the login of " + user);
+                    : Status.UNAVAILABLE.withDescription("no response to the authentication of " + user);
             ready(null).forEach(call -> call.listener.ended(status, false));
         }
     }

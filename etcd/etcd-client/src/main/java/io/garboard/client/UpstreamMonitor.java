@@ -135,8 +135,8 @@ final class UpstreamMonitor implements AutoCloseable {
         boolean isFenced = !clusters.mayChange() && Takeover.isFenced(alarms());
         if (isFenced && !wasFenced) {
             LOG.error(
-                    "{} takes no writes any more, since another cluster takes its place: what is read here is old as soon as"
-                            + " that is in use. Restart this proxy with that one as --upstream",
+                    "{} is fenced by a migration and rejects writes: reads will be stale once the new"
+                            + " cluster is in use. Restart this proxy with the new cluster as --upstream",
                     endpoints);
         }
         wasFenced = isFenced;
@@ -181,7 +181,8 @@ final class UpstreamMonitor implements AutoCloseable {
         if (!isUntold) {
             isUntold = true;
             LOG.warn(
-                    "{} does not tell its status, as {} (give the proxy a user of its own with --upstream-user-file)",
+                    "{} rejected the Status request: {} (give the proxy a user of its own with"
+                            + " --upstream-user-file)",
                     endpoints.url(endpoint),
                     refusal.getMessage());
         }
@@ -191,9 +192,9 @@ final class UpstreamMonitor implements AutoCloseable {
 
     private void tell(List<String> troubles, boolean answered) {
         if (!answered && !wasLost) {
-            LOG.error("no member of the upstream answers: {}", troubles);
+            LOG.error("no upstream member is reachable: {}", troubles);
         } else if (answered && wasLost) {
-            LOG.info("the upstream answers again");
+            LOG.info("the upstream is reachable again");
         }
         wasLost = !answered;
     }

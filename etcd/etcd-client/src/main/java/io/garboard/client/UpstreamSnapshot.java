@@ -35,7 +35,7 @@ final class UpstreamSnapshot implements SnapshotStream {
             revision = piece.getHeader().getRevision();
             return piece;
         } catch (InvalidProtocolBufferException e) {
-            throw new IllegalStateException("the upstream sent a piece of a snapshot that cannot be read", e);
+            throw new IllegalStateException("the upstream sent a malformed snapshot chunk", e);
         }
     }
 

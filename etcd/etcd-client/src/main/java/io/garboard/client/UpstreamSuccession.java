@@ -199,7 +199,7 @@ final class UpstreamSuccession implements AutoCloseable {
             }
             case SUCCESSOR -> {
                 use = new Use(next, 0);
-                LOG.warn("{} has taken the place of {}", next, upstream);
+                LOG.warn("{} has taken over from {}", next, upstream);
                 upstream.endStreams(next + " has taken its place");
                 return true;
             }

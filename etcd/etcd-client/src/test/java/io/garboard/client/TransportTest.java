@@ -101,7 +101,7 @@ class TransportTest {
             var config = new UpstreamConfig(
                     List.of(first.url.withPort(silent.getLocalPort())), FakeEtcd.NO_TLS, null, Duration.ofMillis(200));
             UpstreamStream stream = open(new UpstreamEndpoints(config, loop, transport), true);
-            assertThat(end(stream).getDescription()).isEqualTo("no handshake within 200 ms");
+            assertThat(end(stream).getDescription()).isEqualTo("handshake timed out after 200 ms");
             assertThat(stream.isUnseen()).isTrue();
         }
     }

@@ -118,7 +118,7 @@ class CommandLineTest {
             variables.put("ENDPOINTS", "127.0.0.1:" + silent.getLocalPort());
             assertThat(error("--command-timeout 100ms snapshot save saved.db")).contains("context deadline exceeded");
             variables.put("DIAL_TIMEOUT", "100ms");
-            assertThat(error("snapshot save saved.db")).contains("no handshake within 100 ms");
+            assertThat(error("snapshot save saved.db")).contains("handshake timed out after 100 ms");
             assertThat(directory).isDirectoryNotContaining("glob:**saved.db*");
         }
     }

@@ -82,7 +82,7 @@ class MoveWithUsersTest {
                         "migrate", "--from", etcd.endpoint(), "--to", next.endpoint(), "--switch", "--user", ROOT);
                 assertThat(told).contains("takes no writes any more");
                 Await.until(Duration.ofMinutes(1), notTold::logTail, () -> notTold.log()
-                        .contains("another cluster takes its place"));
+                        .contains("is fenced by a migration"));
                 etcd.stop();
                 ask(proxy, CLIENT, "put", KEY + "-more", "written later");
                 assertThat(ask(proxy, CLIENT, "get", "--prefix", KEY)).contains("in clear", "written later");
