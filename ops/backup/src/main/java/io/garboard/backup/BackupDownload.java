@@ -137,7 +137,7 @@ final class BackupDownload implements AutoCloseable {
             try {
                 await(left.state()).state().close();
             } catch (IOException e) {
-                LOG.debug("a file that was not needed any more did not come: {}", e.toString());
+                LOG.debug("failed to download a file that is no longer needed: {}", e.toString());
             }
         }
     }

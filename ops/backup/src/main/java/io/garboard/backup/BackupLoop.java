@@ -64,7 +64,7 @@ final class BackupLoop implements AutoCloseable {
                     }
                     failures++;
                     if (!e.toString().equals(lastTrouble)) {
-                        LOG.error("backup: {} failed, trying again: {}", name, e.toString());
+                        LOG.error("backup: {} failed, retrying: {}", name, e.toString());
                     }
                     lastTrouble = e.toString();
                     pauseMillis = troublePauseMillis;

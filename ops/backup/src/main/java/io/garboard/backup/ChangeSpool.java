@@ -112,7 +112,7 @@ final class ChangeSpool {
         if (position != null) {
             gaps++;
             LOG.error(
-                    "changes after revision {} are not in the backups: {}. Everything is saved anew",
+                    "changes after revision {} are not in the backups: {}. Taking a new full backup",
                     waiting.isEmpty()
                             ? position.file().revision()
                             : waiting.getFirst().file().after(),
@@ -148,7 +148,7 @@ final class ChangeSpool {
         position = new Position(from.timeline(), changes.file());
         digest = stateDigest;
         if (waitingBytes > bytesMax) {
-            giveUp("the store has not taken anything for so long that no more can wait (waitingMiB)");
+            giveUp("the upload queue for the backup store is full (waitingMiB)");
         }
     }
 

@@ -46,7 +46,7 @@ public final class DirectoryStoreProvider implements BackupStoreProvider {
     public BackupStore open(Map<String, String> options) throws IOException {
         String path = options.getOrDefault(PATH, "");
         if (path.isEmpty()) {
-            throw new IOException("a directory for backups needs '" + PATH + "'");
+            throw new IOException("a directory backup store needs '" + PATH + "'");
         }
         return new DirectoryStore(Path.of(path));
     }

@@ -183,7 +183,7 @@ public final class EncryptedStore implements BackupStore {
             if (key != null && e.kind() == KeyServiceException.Kind.UNAVAILABLE) {
                 return key;
             }
-            throw new IOException("key service '" + provider + "' wraps no key for backups: " + e.getMessage(), e);
+            throw new IOException("key service '" + provider + "' failed to wrap the backup key: " + e.getMessage(), e);
         } finally {
             Arrays.fill(secret, (byte) 0);
         }
@@ -209,7 +209,7 @@ public final class EncryptedStore implements BackupStore {
             done = true;
             return plain;
         } catch (GeneralSecurityException | IllegalArgumentException e) {
-            throw new IOException(name + " is damaged: " + e.getMessage(), e);
+            throw new IOException(name + " is corrupt: " + e.getMessage(), e);
         } finally {
             if (!done) {
                 file.close();
@@ -220,7 +220,7 @@ public final class EncryptedStore implements BackupStore {
     private static List<String> header(InputStream file, String name) throws IOException {
         List<String> lines = List.of(line(file), line(file), line(file), line(file));
         if (!lines.get(0).equals(MAGIC)) {
-            throw new IOException(name + " is no encrypted backup, or one of a later version");
+            throw new IOException(name + " is not an encrypted backup, or was written by a newer version");
         }
         return lines;
     }

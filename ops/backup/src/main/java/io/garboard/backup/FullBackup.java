@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 final class FullBackup {
 
     private static final Logger LOG = LoggerFactory.getLogger(FullBackup.class);
-    private static final String OTHER_MEMBER = "another member saves now: ask that one";
+    private static final String OTHER_MEMBER = "another member takes the backups: use its endpoint";
 
     private final SavedMember member;
     private final ChangeSpool spool;

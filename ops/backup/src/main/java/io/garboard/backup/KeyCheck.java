@@ -65,7 +65,7 @@ final class KeyCheck {
                     LOG.debug("deleted since the listing: file={}", file.name());
                 } catch (MissingKeyException e) {
                     if (count++ == 0 || file.isFull()) {
-                        LOG.error("a backup that is kept cannot be read any more: {}: {}", file.name(), e.getMessage());
+                        LOG.error("a retained backup is no longer readable: {}: {}", file.name(), e.getMessage());
                     }
                 } catch (IOException e) {
                     if (e.getCause() instanceof KeyServiceException) {
@@ -73,7 +73,7 @@ final class KeyCheck {
                     }
                     // An outage fails the listing too, and is retried. One corrupt file must not stop the check.
                     var unused = store.list();
-                    LOG.error("a backup that is kept is corrupt: {}: {}", file.name(), e.getMessage());
+                    LOG.error("a retained backup is corrupt: {}: {}", file.name(), e.getMessage());
                 }
             }
         }

@@ -81,7 +81,7 @@ final class MemberState implements AutoCloseable {
                 return piece;
             }
             if (failure != null) {
-                throw new IOException("the member gives no state: " + failure.text());
+                throw new IOException("failed to take a snapshot of the member: " + failure.text());
             }
             // A large state is read once before its first piece is there.
             ready.acquire();

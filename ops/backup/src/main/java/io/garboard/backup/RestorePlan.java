@@ -45,7 +45,7 @@ public record RestorePlan(
             }
         }
         if (sources.isEmpty()) {
-            throw new IOException("there is nothing in the store to restore that from: see garboard backup list");
+            throw new IOException("no matching backup in the store: see garboard backup list");
         }
         if (sources.size() > 1 && !agree(sources, target)) {
             throw ambiguous(

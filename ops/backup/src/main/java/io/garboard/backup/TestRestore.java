@@ -142,7 +142,7 @@ public final class TestRestore {
         provenTime = history.newestProof().map(Proof::time).orElse(Instant.EPOCH);
         BackupFile full = history.lastFull(file -> true).orElse(null);
         if (full == null) {
-            fail(timeline, "the store has lost everything that was saved");
+            fail(timeline, "all backups are missing from the store");
             return null;
         }
         boolean isProven = hasTested
@@ -157,7 +157,7 @@ public final class TestRestore {
     @SuppressWarnings("NonAtomicVolatileUpdate") // one writer
     private void fail(Timeline timeline, String reason) {
         failures++;
-        LOG.error("a test of the backups failed: {}", reason);
+        LOG.error("backup restore test failed: {}", reason);
         // Not after every failure: a full backup is tested at once, and may not cure the cause.
         if (!differed || replacements.isOver(config.testEvery(), clock.instant())) {
             replacements.begin(clock.instant());
@@ -194,13 +194,13 @@ public final class TestRestore {
         }
         hasTested = true;
         if (restored == null) {
-            LOG.warn("backups are not tested: the disk of the data directory has no room to restore one");
+            LOG.warn("backup restore test skipped: not enough disk space in the data directory");
         } else if (restored.hashKv() != wanted.hash().getHash()) {
             timeline.saved().distrust(wanted.full());
             fail(
                     timeline,
-                    "what is restored from " + wanted.full().name()
-                            + " and what follows it is not what the member has: revision=" + revision);
+                    "the data restored from " + wanted.full().name()
+                            + " and its change files differs from the member's: revision=" + revision);
         } else {
             differed = false;
             timeline.saved().trust(plan.chain());

@@ -89,7 +89,7 @@ class CatalogTest {
         assertThat(history(catalog).chainTo(100)).containsExactly(FULL);
         assertThat(history(catalog).chainTo(99)).isEmpty();
         assertThat(plan(catalog, at(135)).revision()).isEqualTo(130);
-        assertThatThrownBy(() -> plan(catalog, at(-1))).hasMessageContaining("nothing in the store");
+        assertThatThrownBy(() -> plan(catalog, at(-1))).hasMessageContaining("no matching backup in the store");
         for (RestoreTarget beyond :
                 List.of(new RestoreTarget.Newest(), new RestoreTarget.AtRevision(141), at(155), at(170))) {
             assertThatThrownBy(() -> plan(catalog, beyond))

@@ -359,7 +359,7 @@ final class ModelRun {
         } catch (IOException e) {
             assertThat(e)
                     .hasMessageMatching(
-                            "(?s)the backups have a gap: .*_r\\d+_.*|the store has backups of several .*--timeline.*|there is nothing in the store.*");
+                            "(?s)the backups have a gap: .*_r\\d+_.*|the store has backups of several .*--timeline.*|no matching backup in the store.*");
             count(String.valueOf(e.getMessage()).contains("gap") ? "gaps" : "refusals");
             return Optional.empty();
         }

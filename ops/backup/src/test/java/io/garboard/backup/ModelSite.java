@@ -83,7 +83,7 @@ final class ModelSite implements TestRestore.Restorer {
         try {
             step.run();
         } catch (IOException e) {
-            assertThat(e).hasMessageMatching("the store is down|another member saves now.*");
+            assertThat(e).hasMessageMatching("the store is down|another member takes the backups.*");
         }
         task.timeline().map(Timeline::id).filter(id -> !timelines.contains(id)).ifPresent(timelines::add);
     }

@@ -87,7 +87,7 @@ final class BackupCommand {
         List<BackupHistory> candidates(BackupStore store, Catalog all) throws IOException {
             Catalog catalog = ofCluster(all);
             if (catalog.files().isEmpty()) {
-                throw new IOException("there is nothing in the store to restore that from"
+                throw new IOException("no matching backup in the store"
                         + (isEncrypted(store) ? ENCRYPTED : ": see garboard backup list"));
             }
             return timeline == null ? catalog.heads() : List.of(catalog.find(timeline));

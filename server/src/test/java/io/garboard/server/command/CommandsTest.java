@@ -111,7 +111,7 @@ class CommandsTest {
         assertThat(run("backup", "list", config)).isEqualTo(ExitCode.OK);
         assertThat(out()).isEqualTo("nothing can be restored\n");
         assertThat(run("backup", "verify", config)).isEqualTo(ExitCode.START_FAILED);
-        assertThat(err()).contains("there is nothing in the store");
+        assertThat(err()).contains("no matching backup in the store");
         assertThat(run("backup", "restore", config, target)).isEqualTo(ExitCode.START_FAILED);
         assertThat(run("backup", "restore", config, target, "--to=2026-12-17T09:30:00Z", "--to-revision=7"))
                 .isEqualTo(ExitCode.USAGE);
