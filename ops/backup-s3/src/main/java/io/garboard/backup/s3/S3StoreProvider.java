@@ -75,7 +75,7 @@ public final class S3StoreProvider implements BackupStoreProvider {
     public BackupStore open(Map<String, String> options) throws IOException {
         String bucket = options.getOrDefault(BUCKET, "");
         if (bucket.isEmpty()) {
-            throw new IOException("a store in S3 needs '" + BUCKET + "'");
+            throw new IOException("an S3 backup store needs '" + BUCKET + "'");
         }
         String prefix = options.getOrDefault(PREFIX, "");
         return new S3Store(client(options), bucket, prefix.isEmpty() || prefix.endsWith("/") ? prefix : prefix + "/");
@@ -114,7 +114,7 @@ public final class S3StoreProvider implements BackupStoreProvider {
         try {
             return builder.build();
         } catch (SdkException e) {
-            throw new IOException("a store in S3 cannot be opened: " + e.getMessage(), e);
+            throw new IOException("an S3 backup store cannot be opened: " + e.getMessage(), e);
         }
     }
 
@@ -134,7 +134,7 @@ public final class S3StoreProvider implements BackupStoreProvider {
         try {
             uri = URI.create(endpoint);
         } catch (IllegalArgumentException e) {
-            throw new IOException(ENDPOINT + ": '" + endpoint + "' is no URL", e);
+            throw new IOException(ENDPOINT + ": '" + endpoint + "' is not a URL", e);
         }
         if (uri.getHost() == null || !("http".equals(uri.getScheme()) || "https".equals(uri.getScheme()))) {
             throw new IOException(ENDPOINT + ": '" + endpoint + "' (expected: as in https://s3.example.com)");
@@ -172,8 +172,7 @@ public final class S3StoreProvider implements BackupStoreProvider {
                 this.last = read();
             } catch (IOException | RuntimeException e) {
                 throw new IOException(
-                        CREDENTIALS_FILE + ": " + path + " cannot be read as a file of credentials: " + e.getMessage(),
-                        e);
+                        CREDENTIALS_FILE + ": " + path + " cannot be read as a credentials file: " + e.getMessage(), e);
             }
         }
 

@@ -62,7 +62,7 @@ final class S3Upload extends BackupStore.NewFile {
     private void sendPart() throws IOException {
         String upload = uploadId;
         if (upload == null) {
-            upload = store.call(key + " cannot be begun", () -> store.client()
+            upload = store.call(key + " failed to start uploading", () -> store.client()
                     .createMultipartUpload(
                             request -> request.bucket(store.bucket()).key(key))
                     .uploadId());
@@ -70,7 +70,7 @@ final class S3Upload extends BackupStore.NewFile {
         }
         String id = upload;
         int number = parts.size() + 1;
-        String etag = store.call("part " + number + " of " + key + " was not taken", () -> store.client()
+        String etag = store.call("part " + number + " of " + key + " failed to upload", () -> store.client()
                 .uploadPart(
                         request -> request.bucket(store.bucket())
                                 .key(key)
@@ -101,14 +101,14 @@ final class S3Upload extends BackupStore.NewFile {
     @Override
     public void commit() throws IOException {
         if (uploadId == null) {
-            var unused = store.call(key + " was not taken", () -> store.client()
+            var unused = store.call(key + " failed to upload", () -> store.client()
                     .putObject(
                             request -> request.bucket(store.bucket()).key(key).contentMD5(md5()), content()));
             return;
         }
         sendPart();
         String id = uploadId;
-        var unused = store.call(key + " cannot be finished", () -> store.client()
+        var unused = store.call(key + " failed to finish uploading", () -> store.client()
                 .completeMultipartUpload(request ->
                         request.bucket(store.bucket()).key(key).uploadId(id).multipartUpload(all -> all.parts(parts))));
         uploadId = null;
@@ -119,7 +119,7 @@ final class S3Upload extends BackupStore.NewFile {
         String id = uploadId;
         if (id != null) {
             uploadId = null;
-            var unused = store.call(key + " cannot be given up", () -> store.client()
+            var unused = store.call(key + " failed to abort its multipart upload", () -> store.client()
                     .abortMultipartUpload(
                             request -> request.bucket(store.bucket()).key(key).uploadId(id)));
         }
