@@ -199,10 +199,10 @@ public record Cluster(String name, Member member, RequestContext context) {
                 if (snapshot.poll() == null) {
                     EtcdError failure = snapshot.failure();
                     if (failure != null) {
-                        throw new IOException(name + " does not give its state: " + failure.text());
+                        throw new IOException(name + " failed to send a snapshot: " + failure.text());
                     }
                     if (!snapshot.isComplete() && !ready.tryAcquire(HASH_SECONDS, TimeUnit.SECONDS)) {
-                        throw new IOException(name + " does not go on with its state");
+                        throw new IOException(name + " stalled while sending a snapshot");
                     }
                 }
             }

@@ -57,10 +57,10 @@ final class Comparison implements AutoCloseable {
             return null;
         }
         if (expected.getHash() != found.getHash()) {
-            throw new IOException("the data of both differs at revision " + revision + ": HashKV is "
+            throw new IOException("source and target differ at revision " + revision + ": HashKV is "
                     + Integer.toUnsignedString(expected.getHash()) + " at " + source.name() + " and "
                     + Integer.toUnsignedString(found.getHash()) + " at " + target.name()
-                    + ". Begin anew with a new copy");
+                    + ". Restart the migration from a new snapshot");
         }
         return new Comparison(source, target, revision);
     }
@@ -96,11 +96,11 @@ final class Comparison implements AutoCloseable {
         for (byte[] expected = changes.poll(); expected != null; expected = changes.poll()) {
             Change found = made.next(ANSWER_MILLIS);
             if (found == null) {
-                throw new IOException(target.name() + " does not tell what it was given last");
+                throw new IOException(target.name() + " did not report its last write before the timeout");
             }
             if (!MessageDigest.isEqual(expected, digest(found))) {
-                throw new IOException("what " + source.name() + " and " + target.name() + " have at revision "
-                        + found.revision() + " differs. Begin anew with a new copy");
+                throw new IOException(source.name() + " and " + target.name() + " differ at revision "
+                        + found.revision() + ". Restart the migration from a new snapshot");
             }
         }
     }

@@ -77,7 +77,7 @@ final class DivergenceCheck {
 
     private IOException diverged(long revision) {
         return new IOException(target.name() + " differs from " + source.name() + " at revision " + revision
-                + ": a lease expired there, or a client wrote to it. Restart the migration with a new copy;"
-                + " if the target is an etcd, run this command with --wait before starting it");
+                + ": a lease expired there, or a client wrote to it. Restart the migration from a new"
+                + " snapshot; if the target is an etcd, run this command with --wait before starting it");
     }
 }

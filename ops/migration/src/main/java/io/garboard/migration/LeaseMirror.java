@@ -83,8 +83,8 @@ final class LeaseMirror {
             LeaseKeepAliveResponse renewed =
                     target.ask((member, context, callback) -> member.lease().keepAlive(context, request, callback));
             if (renewed.getTTL() <= 0) {
-                throw new IOException("lease " + Long.toHexString(lease.getKey()) + " has ended at " + target.name()
-                        + " before its time: begin anew with a new copy");
+                throw new IOException("lease " + Long.toHexString(lease.getKey()) + " expired early at " + target.name()
+                        + ": restart the migration from a new snapshot");
             }
             lease.setValue(System.nanoTime() + TimeUnit.SECONDS.toNanos(renewed.getTTL()) / 3);
         }

@@ -81,15 +81,15 @@ public final class Migration implements AutoCloseable {
         }
         long written = target.revision();
         if (!promotion.isPossible()) {
-            throw new IOException(target.name() + " is no copy that waits to take the place of " + source.name()
-                    + ": make one with garboard migrate --save");
+            throw new IOException(target.name() + " is not a migration target for " + source.name()
+                    + ": restore it from a snapshot taken with garboard migrate --save");
         }
         requireSameUsers();
         this.sourceCompacted = source.firstReadable(1);
         this.targetCompacted = target.firstReadable(1);
         if (sourceCompacted > written + 1) {
             throw new IOException(source.name() + " has compacted up to revision " + sourceCompacted + ", and "
-                    + target.name() + " ends at " + written + ": begin anew with a later copy");
+                    + target.name() + " ends at " + written + ": restart the migration from a newer snapshot");
         }
         this.changes = new RevisionStream(source, written + 1);
         this.writer = new RevisionWriter(target, written, scheduler);
@@ -115,7 +115,7 @@ public final class Migration implements AutoCloseable {
         long ofTarget = usersRevision(target);
         if (ofSource != ofTarget && ofSource != NOT_TOLD && ofTarget != NOT_TOLD) {
             throw new IOException("users or roles of " + source.name() + " have changed since " + target.name()
-                    + " was copied: begin anew with a new copy");
+                    + " was copied: restart the migration from a new snapshot");
         }
     }
 
@@ -190,7 +190,7 @@ public final class Migration implements AutoCloseable {
         // Without its mark the target would pass for a cluster in use.
         if (change.events().stream().anyMatch(event -> event.getKv().getKey().equals(CopyMark.KEY))) {
             throw new IOException(CopyMark.KEY.toStringUtf8() + " was changed in " + source.name()
-                    + ", which cancels the migration: restart it with a new copy");
+                    + ", which cancels the migration: restart it from a new snapshot");
         }
         leases.prepare(change);
         writer.write(change);
@@ -202,8 +202,8 @@ public final class Migration implements AutoCloseable {
     /** Another one may have switched meanwhile: then the target is in use, and its leases are its own. */
     private void requireCopy() throws IOException {
         if (!CopyMark.valueOf(source.id()).equals(target.value(CopyMark.KEY))) {
-            throw new IOException(target.name() + " is no copy of " + source.name()
-                    + " any more: another one has switched, or given it up");
+            throw new IOException(target.name() + " is no longer a migration target for " + source.name()
+                    + ": another run has completed or aborted the migration");
         }
     }
 
@@ -306,7 +306,7 @@ public final class Migration implements AutoCloseable {
             // The source has been compacted meanwhile.
             follow(NEARLY_ALL_BEHIND);
         }
-        throw new IOException("the compactions of both do not become the same");
+        throw new IOException("the compaction revisions of source and target do not converge");
     }
 
     /** An etcd ends leases by itself if nobody renews them. */
@@ -316,7 +316,8 @@ public final class Migration implements AutoCloseable {
             throw new IOException(
                     leaseTrouble.isEmpty()
                             ? target.name() + " is at revision " + reached + " and not " + last
-                                    + ": somebody else writes to it, or a lease has expired there. Begin anew with a new copy"
+                                    + ": another client writes to it, or a lease has expired there. Restart the migration"
+                                    + " from a new snapshot"
                             : leaseTrouble);
         }
     }
@@ -332,7 +333,7 @@ public final class Migration implements AutoCloseable {
         }
         undecided = false;
         if (!inUse) {
-            throw new IOException(target.name() + " did not take over: begin anew with a new copy");
+            throw new IOException(target.name() + " did not take over: restart the migration from a new snapshot");
         }
     }
 
@@ -373,7 +374,7 @@ public final class Migration implements AutoCloseable {
                 scheduler.sleep(TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS));
             }
         }
-        progress.accept(source.name() + " STILL TAKES NO WRITES, since it or " + target.name()
+        progress.accept(source.name() + " STILL REJECTS WRITES, since it or " + target.name()
                 + " cannot be reached to change that: run the same command with --give-up when they can");
     }
 
@@ -385,7 +386,7 @@ public final class Migration implements AutoCloseable {
     private void alignLeases(long last) throws IOException {
         for (int i = 0; !leases.align(last, this::requireCopy); i++) {
             if (i == ATTEMPTS_MAX) {
-                throw new IOException("the leases of both do not become the same");
+                throw new IOException("the leases of source and target do not converge");
             }
         }
     }

@@ -74,7 +74,8 @@ final class Promotion {
         if (isDone()) {
             return false;
         }
-        throw new IOException(target.name() + " is neither this copy of " + source.name() + " nor in its place");
+        throw new IOException(target.name() + " is not the migration target for " + source.name()
+                + ", and has not taken over from it");
     }
 
     private static RequestOp delete(ByteString key) {

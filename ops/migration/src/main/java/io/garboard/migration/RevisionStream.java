@@ -91,9 +91,9 @@ final class RevisionStream implements AutoCloseable {
         if (response.getCanceled()) {
             if (response.getCompactRevision() > 0) {
                 throw new CompactedException(source.name() + " has compacted revision " + nextRevision
-                        + ", which the copy needs next: begin anew with a later copy");
+                        + ", which the copy needs next: restart the migration from a newer snapshot");
             }
-            throw new IOException(source.name() + " refuses to be watched: " + response.getCancelReason());
+            throw new IOException(source.name() + " rejected the watch: " + response.getCancelReason());
         }
         List<Event> events = new ArrayList<>();
         for (ByteString encoded : response.getEventsList()) {

@@ -150,8 +150,8 @@ final class RevisionWriter {
                 return;
             }
             if (attempt == ATTEMPTS_MAX) {
-                throw new IOException(target.name() + " does not take revision " + first.change.revision() + ": "
-                        + trouble + hint(trouble));
+                throw new IOException(target.name() + " rejected revision " + first.change.revision() + ": " + trouble
+                        + hint(trouble));
             }
             if (attempt > 0) {
                 scheduler.sleep(TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS));
@@ -164,7 +164,7 @@ final class RevisionWriter {
 
     private static String hint(String trouble) {
         return trouble.equals(EtcdError.TOO_MANY_OPS.text())
-                ? " (start it with a larger --max-txn-ops for the time of the migration)"
+                ? " (start it with a larger --max-txn-ops during the migration)"
                 : "";
     }
 
@@ -174,7 +174,7 @@ final class RevisionWriter {
         } catch (ExecutionException e) {
             throw new IllegalStateException("an outcome is a text", e);
         } catch (TimeoutException e) {
-            return "no answer within " + ANSWER_SECONDS + " s";
+            return "timed out after " + ANSWER_SECONDS + " s";
         }
     }
 
@@ -207,7 +207,8 @@ final class RevisionWriter {
 
     private IOException intruded(long found, long expected) {
         return new IOException(target.name() + " is at revision " + found + " and not " + expected
-                + ": somebody else writes to it, or a lease has expired there. Begin anew with a new copy");
+                + ": another client writes to it, or a lease has expired there. Restart the migration"
+                + " from a new snapshot");
     }
 
     private void remove(Pending made) {

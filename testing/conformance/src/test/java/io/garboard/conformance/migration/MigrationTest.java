@@ -84,7 +84,7 @@ class MigrationTest {
             assertThatThrownBy(() -> put(etcd)).hasMessageContaining("corrupt cluster");
             assertThat(giveUp(etcd, etcd).err()).contains("the same cluster");
             try (ServerProcess other = ServerProcess.launch(ServerKind.ETCD)) {
-                assertThat(giveUp(etcd, other).err()).contains("is neither this copy of");
+                assertThat(giveUp(etcd, other).err()).contains("is not the migration target for");
             }
             assertThatThrownBy(() -> put(etcd)).hasMessageContaining("corrupt cluster");
             assertThat(giveUp(etcd, copy).out()).contains("takes writes");
@@ -92,7 +92,7 @@ class MigrationTest {
             put(etcd);
             Etcdctl.Result late =
                     Tool.GARBOARD.run("migrate", "--from", etcd.endpoint(), "--to", copy.endpoint(), "--switch");
-            assertThat(late.err()).contains("is no copy that waits");
+            assertThat(late.err()).contains("is not a migration target");
         }
     }
 

@@ -150,7 +150,7 @@ class TakeoverTest {
                 if (isDone) {
                     return kills;
                 }
-                if (migrate.told().contains("new copy") || migrate.told().contains("make one")) {
+                if (migrate.told().contains("new snapshot") || migrate.told().contains("restore it from a snapshot")) {
                     beginAnew(proxies);
                 }
             }
