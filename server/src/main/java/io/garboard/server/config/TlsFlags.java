@@ -175,15 +175,15 @@ final class TlsFlags {
                 .anyMatch(url -> url.scheme().isTls());
         if (speaksTls && tls.clientCertAuth() && tls.trustedCaFile() == null) {
             throw new ConfigException("--" + side.flag("client-cert-auth") + " needs --" + side.flag("trusted-ca-file")
-                    + ": without it, everybody with a certificate of a public authority would be let in");
+                    + ": without it, any certificate signed by a public CA would be accepted");
         }
     }
 
     private void warnOfPlainListeners(Side side, TlsConfig tls, String urlFlag) {
         for (String rule : List.of("-cert-allowed-cn", "-cert-allowed-hostname")) {
             if (!flags.strings(side.label + rule).isEmpty() && !tls.demandsClientCertificate()) {
-                warnings.add(
-                        "--" + side.label + rule + " keeps no caller out without --" + side.flag("trusted-ca-file"));
+                warnings.add("--" + side.label + rule + " does not restrict access without --"
+                        + side.flag("trusted-ca-file"));
             }
         }
         String files = side == Side.CLIENT ? "key and cert files" : "peer key and cert files";

@@ -249,7 +249,7 @@ public final class DataDirectory implements AutoCloseable {
                     .addKeyValue("directory", directory)
                     .addKeyValue("permissions", PosixFilePermissions.toString(found))
                     .addKeyValue("recommended", "rwx------")
-                    .log("others may read the data: change the permissions of the directory");
+                    .log("the data directory is accessible to other users: restrict its permissions");
         }
     }
 

@@ -42,7 +42,8 @@ record ProcessLife(LoggingConfig logging, Start start) {
             // The shutdown hook would take the JVM's exit for a signal, and report success.
             shutdown.disarm();
             log.error(
-                    "cannot start: unexpected error. If it is in a plug-in, check that it was built for this release",
+                    "cannot start: unexpected error. If it is in a plugin, check that it was built for"
+                            + " this release",
                     e);
             LoggingSetup.stop();
             return ExitCode.START_FAILED;

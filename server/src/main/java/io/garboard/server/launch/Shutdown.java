@@ -46,9 +46,7 @@ final class Shutdown {
     /** The member does not belong to its cluster any more. Any thread; returns at once. */
     void removed(String reason) {
         exitCode = ExitCode.REMOVED;
-        log.error(
-                "stopping: {}. Start it with an empty data directory after adding it anew, if it is to come back",
-                reason);
+        log.error("stopping: {}. To rejoin, add the member again and start it with an empty data directory", reason);
         // The hook does the rest; the thread that calls this is one that the hook waits for.
         Thread exit = new Thread(() -> Runtime.getRuntime().exit(ExitCode.REMOVED), "exit");
         exit.setDaemon(true);

@@ -61,7 +61,7 @@ final class LogFile extends FileAppender<ILoggingEvent> {
             old.replace(Path.of(getFile()));
             openFile(getFile());
         } catch (IOException e) {
-            addError("cannot replace " + getFile() + ", which therefore goes on", e);
+            addError("failed to rotate log file " + getFile() + ", still writing to it", e);
             sizeBytes = 0;
         }
     }

@@ -88,7 +88,7 @@ final class OldLogFiles {
                 }
             }
         } catch (IOException e) {
-            log.atWarn().addKeyValue("error", e).log("cannot tidy up old log files");
+            log.atWarn().addKeyValue("error", e).log("failed to clean up old log files");
         }
     }
 

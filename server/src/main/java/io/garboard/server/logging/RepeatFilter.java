@@ -71,7 +71,7 @@ final class RepeatFilter extends Filter<ILoggingEvent> {
             }
         }
         if (leftOut > 0) {
-            LOG.warn("{} more lines like the next one were left out", leftOut);
+            LOG.warn("suppressed {} more lines like the next one", leftOut);
         }
         return FilterReply.NEUTRAL;
     }

@@ -69,7 +69,7 @@ final class PluginFolder {
         try (Stream<Path> entries = Files.list(folder)) {
             return entries.sorted().toList();
         } catch (IOException | UncheckedIOException e) {
-            throw new ConfigException("cannot read plug-in folder " + folder + ": " + e, e);
+            throw new ConfigException("cannot read plugin directory " + folder + ": " + e, e);
         }
     }
 
@@ -86,13 +86,12 @@ final class PluginFolder {
                 found.add(new Found<>(provider, source));
             }
         } catch (ServiceConfigurationError | LinkageError e) {
-            throw new ConfigException("plug-in " + source + " cannot be loaded: " + e.getMessage(), e);
+            throw new ConfigException("plugin " + source + " cannot be loaded: " + e.getMessage(), e);
         }
         if (SPIS.stream().allMatch(any -> loader.findResource(SERVICES + any.getName()) == null)) {
-            throw new ConfigException(
-                    "plug-in " + source + " provides neither a storage engine, nor a key service, nor a"
-                            + " store of backups: in " + SERVICES + " it has none of "
-                            + SPIS.stream().map(Class::getName).collect(Collectors.joining(", ")));
+            throw new ConfigException("plugin " + source
+                    + " provides neither a storage engine, nor a key service, nor a backup store: in " + SERVICES
+                    + " it has none of " + SPIS.stream().map(Class::getName).collect(Collectors.joining(", ")));
         }
         return found;
     }
@@ -101,7 +100,7 @@ final class PluginFolder {
         try {
             return jar.toUri().toURL();
         } catch (MalformedURLException e) {
-            throw new ConfigException("cannot read plug-in " + jar + ": " + e.getMessage(), e);
+            throw new ConfigException("cannot read plugin " + jar + ": " + e.getMessage(), e);
         }
     }
 

@@ -89,7 +89,7 @@ class BackendCatalogTest {
     void aJarThatCannotBeLoadedIsNamed() throws Exception {
         jar(directory.resolve("x.jar"), Map.of(SERVICE, "no.such.Type".getBytes(StandardCharsets.UTF_8)));
         assertThatThrownBy(() -> BackendCatalog.load(directory))
-                .hasMessageContaining("plug-in " + directory.resolve("x.jar") + " cannot be loaded");
+                .hasMessageContaining("plugin " + directory.resolve("x.jar") + " cannot be loaded");
     }
 
     @Test
