@@ -1,5 +1,6 @@
 package io.garboard.core.mvcc;
 
+import com.google.protobuf.ByteString;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import org.jspecify.annotations.Nullable;
@@ -11,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  * appended later is beyond it. What a compaction drops is below the compacted revision, which readers check after they
  * have looked; the release of the shortened list makes sure that a reader who sees it also sees the compacted revision.
  *
- * <p>The other fields describe the key's present life and belong to the apply loop alone.
+ * <p>The other fields describe the key's present life. They change only after a revision is appended, which lets
+ * {@link #rowWithoutValue} detect a concurrent write.
  */
 final class KeyEntry {
 
@@ -64,6 +66,7 @@ final class KeyEntry {
 
     /** Sets what describes the present life. */
     void live(long newCreateRevision, long newVersion, long newLeaseId) {
+        VarHandle.storeStoreFence();
         createRevision = newCreateRevision;
         version = newVersion;
         leaseId = newLeaseId;
@@ -102,6 +105,24 @@ final class KeyEntry {
         return at < 0 || RevisionList.isTombstone(list, at)
                 ? null
                 : new Revision(RevisionList.main(list, at), RevisionList.sub(list, at));
+    }
+
+    /** The row of a published put, without its value; null unless that put is still the key's last change. Any thread. */
+    byte @Nullable [] rowWithoutValue(long main, long sub) {
+        long created = createRevision;
+        long puts = version;
+        long lease = leaseId;
+        VarHandle.loadLoadFence();
+        long[] list = revisions();
+        int last = RevisionList.count(list) - 1;
+        boolean current =
+                puts != 0 && last >= 0 && RevisionList.main(list, last) == main && RevisionList.sub(list, last) == sub;
+        return current ? KeyValueRow.encode(key, created, main, puts, ByteString.EMPTY, lease) : null;
+    }
+
+    /** Whether this revision, or a later one, has been appended. */
+    boolean includes(long main, long sub) {
+        return main < lastMain() || (main == lastMain() && sub <= lastSub());
     }
 
     long lastMain() {

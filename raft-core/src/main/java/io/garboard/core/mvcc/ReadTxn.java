@@ -156,7 +156,7 @@ final class ReadTxn implements AutoCloseable {
             @Nullable AnswerBuffer buffer)
             throws StorageException, CompactedException {
         boolean plain = request.getSortOrder() == SortOrder.NONE && request.getSortTarget() == SortTarget.KEY;
-        FoundRows found = find(range, atRevision, findLimit(request));
+        FoundRows found = find(range, atRevision, request);
         if (budget.isExceeded()) {
             return;
         }
@@ -167,9 +167,14 @@ final class ReadTxn implements AutoCloseable {
                 for (int from = 0; from < size; from += ROWS_AT_A_TIME) {
                     copy(found, from, Math.min(size, from + ROWS_AT_A_TIME), buffer);
                 }
+            } else if (buffer != null) {
+                for (int i = 0; i < size; i++) {
+                    byte[] shown = shown(request, foundRow(found, i));
+                    buffer.room(shown.length).put(shown);
+                }
             } else {
                 for (int i = 0; i < size && !budget.isExceeded(); i++) {
-                    add(response, request, row(found.mains[i], found.subs[i], atRevision));
+                    add(response, request, foundRow(found, i));
                 }
             }
             response.setMore(size < found.size);
@@ -183,8 +188,16 @@ final class ReadTxn implements AutoCloseable {
         return !budget.isExceeded();
     }
 
-    private FoundRows find(KeyRange range, long atRevision, long limit) {
-        FoundRows found = new FoundRows(atRevision, limit, budget);
+    /** Comes from the index, without its value, where that is enough. */
+    private byte[] foundRow(FoundRows found, int i) throws StorageException, CompactedException {
+        byte[] indexed =
+                found.entries == null ? null : found.entries.get(i).rowWithoutValue(found.mains[i], found.subs[i]);
+        return indexed != null ? indexed : row(found.mains[i], found.subs[i], found.atRevision);
+    }
+
+    private FoundRows find(KeyRange range, long atRevision, RangeRequest request) {
+        boolean needsValues = !request.getKeysOnly() || request.getSortTarget() == SortTarget.VALUE;
+        FoundRows found = new FoundRows(atRevision, findLimit(request), needsValues, budget);
         if (range.isSingle()) {
             KeyEntry entry = index.find(range.from());
             if (entry != null) {
@@ -214,7 +227,7 @@ final class ReadTxn implements AutoCloseable {
         RowSelection selection = new RowSelection(request, limit(request), budget);
         for (int i = 0; i < found.size && !budget.isExceeded(); i++) {
             if (selection.admitsModRevision(found.mains[i])) {
-                selection.add(row(found.mains[i], found.subs[i], found.atRevision));
+                selection.add(foundRow(found, i));
             }
         }
         for (byte[] row : selection.sorted()) {
@@ -265,7 +278,11 @@ final class ReadTxn implements AutoCloseable {
         long[] subs = new long[16];
         int size;
 
-        FoundRows(long atRevision, long limit, AnswerBudget budget) {
+        /** Null if values are needed. */
+        final @Nullable List<KeyEntry> entries;
+
+        FoundRows(long atRevision, long limit, boolean needsValues, AnswerBudget budget) {
+            this.entries = needsValues ? null : new ArrayList<>();
             this.atRevision = atRevision;
             this.limit = limit;
             this.budget = budget;
@@ -278,6 +295,9 @@ final class ReadTxn implements AutoCloseable {
             boolean isLive = at >= 0 && !RevisionList.isTombstone(list, at);
             if (isLive) {
                 add(RevisionList.main(list, at), RevisionList.sub(list, at));
+                if (entries != null) {
+                    entries.add(entry);
+                }
             }
             budget.countKey(isLive);
             return size < limit && !budget.isExceeded();

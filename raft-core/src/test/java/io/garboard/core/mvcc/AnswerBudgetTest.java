@@ -25,6 +25,7 @@ import io.garboard.etcd.wire.DeleteRangeResponse;
 import io.garboard.etcd.wire.RangeResponse;
 import io.garboard.etcd.wire.TxnResponse;
 import io.garboard.spi.storage.StorageException;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
@@ -122,11 +123,39 @@ class AnswerBudgetTest {
     }
 
     @Test
+    void a_keys_only_range_reads_no_rows() throws Exception {
+        RangeRequest.Builder keys = ALL.toBuilder().setKeysOnly(true);
+        assertThat(read(keys.build()).value().getKvsCount()).isEqualTo(ROWS);
+        giveBack(reading);
+        assertThat(read(keys.setSortTarget(RangeRequest.SortTarget.CREATE).build())
+                        .value()
+                        .getKvsCount())
+                .isEqualTo(ROWS);
+        assertThat(rowsRead()).isZero();
+    }
+
+    @Test
     void what_is_read_but_not_returned_counts_on_the_apply_loop_alone() throws Exception {
-        RangeRequest keys = ALL.toBuilder().setKeysOnly(true).build();
+        // The index cannot answer for keys that have changed since.
+        RangeRequest keys = ALL.toBuilder()
+                .setKeysOnly(true)
+                .setRevision(store.currentRevision())
+                .build();
+        List<ByteString> rows = read(keys).value().getKvsList();
+        giveBack(reading);
+        store.beginBatch();
+        for (ByteString row : rows) {
+            PutRequest put = PutRequest.newBuilder()
+                    .setKey(KeyValueRow.keyOf(row))
+                    .setValue(ByteString.copyFrom(new byte[VALUE_BYTES]))
+                    .build();
+            assertThat(store.put(put, MvccModel::header, MvccModel.budget()).isOk())
+                    .isTrue();
+        }
+        store.endBatch();
         assertThat(apply(rangesAndAPut(1, keys), applying).error()).isEqualTo(EtcdError.ANSWER_TOO_LARGE_APPLIED);
         giveBack(applying);
-        assertThat(read(keys).value().getKvsCount()).isEqualTo(ROWS + 1);
+        assertThat(read(keys).value().getKvsList()).isEqualTo(rows);
         giveBack(reading);
         RangeRequest none = ALL.toBuilder().setMinCreateRevision(1_000_000).build();
         assertThat(apply(rangesAndAPut(1, none), applying).error()).isEqualTo(EtcdError.ANSWER_TOO_LARGE_APPLIED);
