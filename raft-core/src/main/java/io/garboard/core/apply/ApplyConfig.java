@@ -9,11 +9,17 @@ import java.time.Duration;
  *     --backend-batch-interval})
  * @param compactionRows rows that one step of a compaction looks at ({@code --compaction-batch-limit})
  * @param compactionPause rest between two steps ({@code --compaction-sleep-interval})
+ * @param checkpointRows how many new rows are worth a checkpoint of the key index
  */
-public record ApplyConfig(Duration commitInterval, int compactionRows, Duration compactionPause) {
+public record ApplyConfig(Duration commitInterval, int compactionRows, Duration compactionPause, int checkpointRows) {
 
     /** etcd's 100 ms, 1000 rows, which take about a millisecond, and 10 ms of rest. */
     public static final ApplyConfig DEFAULT = new ApplyConfig(Duration.ofMillis(100), 1000, Duration.ofMillis(10));
+
+    /** Checkpoints once startup would need about half a second for the new rows. */
+    public ApplyConfig(Duration commitInterval, int compactionRows, Duration compactionPause) {
+        this(commitInterval, compactionRows, compactionPause, 100_000);
+    }
 
     public ApplyConfig {
         if (commitInterval.isNegative() || commitInterval.isZero()) {

@@ -57,6 +57,8 @@ public final class ReplicatedState implements StateMachine {
     /** When to see whether the engine has taken something meanwhile. */
     private static final long NO_ROOM_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
+    private static final long CHECKPOINT_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+
     /** What the state consists of, each part loaded already. */
     public record Parts(
             BufferedStorage storage,
@@ -79,6 +81,8 @@ public final class ReplicatedState implements StateMachine {
     private final @Nullable IncomingSnapshots snapshots;
     private final Runnable membershipChanged;
     private final BatchAnswers answers;
+    private final int checkpointRows;
+    private long nextCheckpointStepNanos;
     private final ArrayList<PendingChange> changed = new ArrayList<>();
 
     /**
@@ -107,6 +111,8 @@ public final class ReplicatedState implements StateMachine {
         this.compactions = new ScheduledCompactions(store, storage, nanoClock, config, durations.observer);
         this.commitTimer = new EngineCommitTimer(
                 storage, nanoClock, config.commitInterval().toNanos());
+        this.checkpointRows = config.checkpointRows();
+        this.nextCheckpointStepNanos = nanoClock.getAsLong();
         this.snapshots = snapshots;
         this.membershipChanged = membershipChanged;
     }
@@ -244,12 +250,24 @@ public final class ReplicatedState implements StateMachine {
     @Override
     public long maintain() {
         try {
-            long nanosToStep = storage.hasRoom() ? compactions.stepIfDue() : NO_ROOM_NANOS;
+            long nanosToStep = storage.hasRoom() ? Math.min(compactions.stepIfDue(), checkpointIfDue()) : NO_ROOM_NANOS;
             commitTimer.commitIfFull();
             return Math.min(nanosToStep, commitTimer.commitIfDue());
         } catch (StorageException e) {
             throw new IllegalStateException("the storage engine failed in a background commit: " + e.getMessage(), e);
         }
+    }
+
+    private long checkpointIfDue() {
+        long restNanos = nextCheckpointStepNanos - durations.nanoClock.getAsLong();
+        if (restNanos > 0) {
+            return restNanos;
+        }
+        if (!store.checkpointStep(checkpointRows)) {
+            return Long.MAX_VALUE;
+        }
+        nextCheckpointStepNanos = durations.nanoClock.getAsLong() + CHECKPOINT_PAUSE_NANOS;
+        return CHECKPOINT_PAUSE_NANOS;
     }
 
     @Override

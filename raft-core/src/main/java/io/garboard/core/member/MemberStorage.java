@@ -52,9 +52,10 @@ public final class MemberStorage {
         installer.recover();
         try {
             StateMachineStorage engine = installer.open();
-            if (dropDamagedRows) {
+            if (dropDamagedRows || installer.mustVerify()) {
                 // So that the start reads all rows, and finds those that are damaged.
-                StoredIndex.delete(engine);
+                StoredIndex.deleteWithCheckpoint(engine);
+                installer.setMustVerify(false);
             }
             return new MemberStorage(engine, installer, dropDamagedRows);
         } catch (StorageException damage) {
@@ -110,6 +111,7 @@ public final class MemberStorage {
                         damage);
             }
             LOG.error("{}: dropped because --drop-damaged-rows is set", text);
+            StoredIndex.deleteWithCheckpoint(reopened);
             WriteBatch drops = new WriteBatch();
             rows.forEach(row -> drops.delete(row.table(), row.key().toByteArray()));
             reopened.commit(drops);
@@ -146,6 +148,20 @@ public final class MemberStorage {
     /** Whether this start found the engine damaged, or its replacement unfinished. Stays so once that has everything. */
     boolean replacesDamaged() {
         return replacesDamaged;
+    }
+
+    /** After corruption the next startup reads every row, which is how it decides to rebuild the engine. Any thread. */
+    void failed(Throwable failure) {
+        for (Throwable cause = failure; installer != null && cause != null; cause = cause.getCause()) {
+            if (cause instanceof StorageException e && e.kind() == StorageException.Kind.CORRUPT) {
+                try {
+                    installer.setMustVerify(true);
+                } catch (IOException unwritable) {
+                    failure.addSuppressed(unwritable);
+                }
+                return;
+            }
+        }
     }
 
     /** Closes it if no member is going to be started with it; a member closes its own. */

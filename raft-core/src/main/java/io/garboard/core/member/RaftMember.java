@@ -121,7 +121,10 @@ public final class RaftMember implements Member, AutoCloseable {
             FaultHandler faults)
             throws StorageException, IOException {
         try {
-            return new RaftMember(config, environment, engines, compaction, observers, faults);
+            return new RaftMember(config, environment, engines, compaction, observers, (reason, cause) -> {
+                engines.failed(cause);
+                faults.halt(reason, cause);
+            });
         } catch (StorageException | IOException | RuntimeException e) {
             engines.engine().close();
             throw e;
@@ -195,6 +198,7 @@ public final class RaftMember implements Member, AutoCloseable {
                 founding.size(),
                 environment.commands().known());
         scrub = new EngineScrub(state.storage(), state.store().hasReadAllRows(), damage -> {
+            engines.failed(damage);
             if (engines.isReplaceable()) {
                 faults.halt("the storage engine is corrupt: " + damage.getMessage(), damage);
             }

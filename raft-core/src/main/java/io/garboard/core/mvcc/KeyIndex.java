@@ -34,6 +34,7 @@ final class KeyIndex {
     private IndexNode root = new Leaf(edit);
     private int live;
     private int entries;
+    private long changes;
     private ChangeLog log;
 
     private volatile IndexSnapshot published;
@@ -79,6 +80,11 @@ final class KeyIndex {
         return entries;
     }
 
+    /** Rows written since startup, and rows that startup had to read. */
+    long changes() {
+        return changes;
+    }
+
     /**
      * Notes a put.
      *
@@ -86,6 +92,7 @@ final class KeyIndex {
      * @param key kept if it is new
      */
     KeyEntry put(@Nullable KeyEntry found, byte[] key, long main, long sub, long leaseId) {
+        changes++;
         if (found == null) {
             KeyEntry entry = new KeyEntry(key, main, sub, false);
             entry.live(main, 1, leaseId);
@@ -106,15 +113,20 @@ final class KeyIndex {
 
     /** Notes the deletion of a live key. */
     void delete(KeyEntry entry, long main, long sub) {
+        changes++;
         entry.append(main, sub, true);
         entry.dead();
         changeLive(entry.key(), -1);
         log.add(main, entry, -1);
     }
 
-    /** Adds what a row of the store says, while it is being loaded in the order of the revisions. */
+    /** Adds what a row of the store says, while it is being loaded in the order of the revisions; unless a checkpoint had it. */
     void load(byte[] key, long main, long sub, KeyValueRow put) {
+        changes++;
         KeyEntry entry = find(key);
+        if (entry != null && entry.includes(main, sub)) {
+            return;
+        }
         if (entry == null) {
             entry = new KeyEntry(key, main, sub, false);
             entry.live(put.createRevision(), put.version(), put.leaseId());
@@ -131,7 +143,11 @@ final class KeyIndex {
 
     /** The same for the row of a deletion. */
     void loadTombstone(byte[] key, long main, long sub) {
+        changes++;
         KeyEntry entry = find(key);
+        if (entry != null && entry.includes(main, sub)) {
+            return;
+        }
         if (entry == null) {
             insert(new KeyEntry(key, main, sub, true), false);
             return;
@@ -161,6 +177,7 @@ final class KeyIndex {
         root = other.root;
         live = other.live;
         entries = other.entries;
+        changes = other.changes;
         log = other.log;
         // In this order: what is published is never behind the compacted revision.
         published = other.published;

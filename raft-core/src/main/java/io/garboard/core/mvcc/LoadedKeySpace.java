@@ -5,6 +5,7 @@ import io.garboard.core.storage.Tables;
 import io.garboard.spi.storage.ReadView;
 import io.garboard.spi.storage.RowCursor;
 import io.garboard.spi.storage.StorageException;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,8 +19,18 @@ public final class LoadedKeySpace {
     private final long scheduledCompactRevision;
     private final boolean wasStored;
 
+    private final IndexCheckpoint checkpoint;
+    private final List<Long> checkpointBlocks;
+
     private LoadedKeySpace(
-            KeyIndex index, boolean wasStored, long finishedCompactRevision, long scheduledCompactRevision) {
+            KeyIndex index,
+            boolean wasStored,
+            long finishedCompactRevision,
+            long scheduledCompactRevision,
+            IndexCheckpoint checkpoint,
+            List<Long> checkpointBlocks) {
+        this.checkpoint = checkpoint;
+        this.checkpointBlocks = checkpointBlocks;
         this.index = index;
         this.wasStored = wasStored;
         this.finishedCompactRevision = finishedCompactRevision;
@@ -27,24 +38,45 @@ public final class LoadedKeySpace {
     }
 
     /**
-     * Takes the index that was stored, or reads every row of the key table; and attaches keys to those of their leases that
+     * Takes the stored index or its checkpoint, or reads every row of the key table; and attaches keys to those of their leases that
      * exist.
      */
     public static LoadedKeySpace load(ReadView view, LeaseRegistry leases) throws StorageException {
+        long finished = revision(view.get(Tables.META, Compactor.FINISHED));
+        long scheduled = revision(view.get(Tables.META, Compactor.SCHEDULED));
+        long compacted = Math.max(finished, scheduled);
+        IndexCheckpoint checkpoint = IndexCheckpoint.of(view);
         KeyIndex index = new KeyIndex();
         long last = StoredIndex.read(view, index);
         boolean wasStored = last >= 0;
         if (!wasStored) {
-            index = new KeyIndex();
-            last = loadKeys(view, index);
+            index = checkpoint.read(view, compacted);
+            if (index == null) {
+                checkpoint = IndexCheckpoint.NONE;
+                index = new KeyIndex();
+                last = loadKeys(view, new byte[0], index);
+            } else {
+                wasStored = true;
+                last = catchUp(view, index, checkpoint, compacted);
+            }
         }
-        long finished = revision(view.get(Tables.META, Compactor.FINISHED));
-        long scheduled = revision(view.get(Tables.META, Compactor.SCHEDULED));
         // Compaction may have taken the newest rows of all, if they were deletions.
-        long compacted = Math.max(finished, scheduled);
         index.loaded(Math.max(Math.max(1, last), compacted), compacted);
         attachLeases(index.published(), leases);
-        return new LoadedKeySpace(index, wasStored, finished, scheduled);
+        return new LoadedKeySpace(index, wasStored, finished, scheduled, checkpoint, IndexCheckpoint.blocks(view));
+    }
+
+    /** Applies what happened after a checkpoint to its index, and returns the last revision. */
+    private static long catchUp(ReadView view, KeyIndex index, IndexCheckpoint checkpoint, long compacted)
+            throws StorageException {
+        long last = Math.max(checkpoint.revision(), loadKeys(view, Revision.key(checkpoint.revision() + 1, 0), index));
+        if (compacted > checkpoint.compactRevision()) {
+            index.publish(last).walk(KeyRange.ALL, false, entry -> {
+                index.compact(entry, compacted);
+                return true;
+            });
+        }
+        return last;
     }
 
     /** The newest compaction that {@code view} knows of, whether it is through or not; -1 if none. */
@@ -80,10 +112,10 @@ public final class LoadedKeySpace {
         return row == null ? -1 : Revision.mainOf(row);
     }
 
-    private static long loadKeys(ReadView rows, KeyIndex index) throws StorageException {
+    private static long loadKeys(ReadView rows, byte[] from, KeyIndex index) throws StorageException {
         KeyValueRow fields = new KeyValueRow();
         long last = 0;
-        try (RowCursor cursor = rows.scan(Tables.KEY, new byte[0], null)) {
+        try (RowCursor cursor = rows.scan(Tables.KEY, from, null)) {
             while (cursor.next()) {
                 byte[] rowKey = cursor.key();
                 fields.read(cursor.value());
@@ -106,6 +138,14 @@ public final class LoadedKeySpace {
             }
             return true;
         });
+    }
+
+    IndexCheckpoint checkpoint() {
+        return checkpoint;
+    }
+
+    List<Long> checkpointBlocks() {
+        return checkpointBlocks;
     }
 
     KeyIndex index() {

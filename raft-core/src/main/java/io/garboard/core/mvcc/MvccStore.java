@@ -52,6 +52,7 @@ public final class MvccStore {
     private long compactedRevision;
 
     private boolean inBatch;
+    private Checkpointer checkpointer;
 
     /**
      * Opens the key space that {@code storage} holds: takes the index that was {@link #storeIndex stored}, or reads every
@@ -72,6 +73,7 @@ public final class MvccStore {
         history = new StoredHistory(storage, index);
         compactor = new Compactor(storage, index, hashes, counters);
         compactor.restart(loaded);
+        checkpointer = new Checkpointer(storage, index, loaded);
     }
 
     /**
@@ -88,6 +90,7 @@ public final class MvccStore {
         }
         writer.restart(loaded.revision());
         compactor.restart(loaded);
+        checkpointer = new Checkpointer(storage, index, loaded);
         compactedRevision = loaded.compactedRevision();
         index.replace(loaded.index());
     }
@@ -250,6 +253,17 @@ public final class MvccStore {
         boolean more = compactor.step(rowsMax);
         index.publish(writer.revision());
         return more;
+    }
+
+    /**
+     * Takes a checkpoint of the key index further by one step, if one is due. Between batches, on the apply loop.
+     *
+     * @param rowsMin how many new rows are worth a checkpoint
+     * @return whether one is under way
+     */
+    public boolean checkpointStep(int rowsMin) {
+        requireBatch(false);
+        return checkpointer.step(rowsMin, compactor.finishedRevision());
     }
 
     private void requireBatch(boolean expected) {

@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,13 +30,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Layout, all numbers as protobuf's varints. Row {@code key_index}, written last: the format (1), the newest row's key
  * with its length, the revision of the last compaction plus one (0 for none), the number of keys. Rows {@code key_index/} and
- * 4 bytes, big-endian, counted from 0: keys in ascending order, each with
- *
- * <ul>
- *   <li>how many of its first bytes are those of the key before it in this row, and the rest, with its length,
- *   <li>the number of its revisions and, for each, {@code main << 1 | tombstone}, less that of the one before, and sub,
- *   <li>its version, 0 if it is deleted; else also the revision it was created at, and its lease.
- * </ul>
+ * 4 bytes, big-endian, counted from 0: the {@link IndexBlock}s.
  */
 public final class StoredIndex {
 
@@ -49,13 +44,10 @@ public final class StoredIndex {
     private static final int FORMAT = 1;
     private static final int BLOCK_BYTES = 256 << 10;
     private static final int COMMIT_BYTES = 4 << 20;
-    private static final int NUMBER_BYTES_MAX = 10;
-    /** An entry is put together in memory, and becomes a row of its own. */
-    private static final int ENTRY_BYTES_MAX = 32 << 20;
 
     private StoredIndex() {}
 
-    /** Whether a row is part of one. A copy with another history must not have it. Any thread. */
+    /** Whether a row is part of one, or of an {@link IndexCheckpoint}. A copy with another history must not have it. Any thread. */
     public static boolean isPart(Table table, byte[] key) {
         return table.equals(Tables.META)
                 && Arrays.compareUnsigned(key, HEADER) >= 0
@@ -88,9 +80,7 @@ public final class StoredIndex {
         private final StateMachineStorage engine;
         private final WriteBatch batch = new WriteBatch();
         private @Nullable Exception failure;
-        private byte[] block = new byte[BLOCK_BYTES];
-        private CodedOutputStream out = CodedOutputStream.newInstance(block);
-        private byte[] before = {};
+        private IndexBlock block = new IndexBlock();
         private int blocks;
         private int keys;
         private long newestMain = -1;
@@ -103,48 +93,14 @@ public final class StoredIndex {
 
         void add(KeyEntry entry) {
             long[] revisions = entry.revisions();
-            long sizeMax = entry.key().length + (long) NUMBER_BYTES_MAX * (6 + 2L * RevisionList.count(revisions));
-            if (failure == null && sizeMax > ENTRY_BYTES_MAX) {
-                failure = new IOException("a key has " + RevisionList.count(revisions) + " revisions, compact them");
-            }
-            if (failure != null) {
-                return;
-            }
-            try {
-                if (sizeMax > out.spaceLeft()) {
-                    endBlock((int) Math.max(BLOCK_BYTES, sizeMax));
-                }
-                write(entry, revisions);
-            } catch (IOException e) {
-                throw new UncheckedIOException("there is room", e);
-            }
-            keys++;
-        }
-
-        private void write(KeyEntry entry, long[] revisions) throws IOException {
-            byte[] key = entry.key();
-            // Behind a restored state that was moved to a later revision there is a row of no key.
-            int shared = Math.max(0, Arrays.mismatch(before, key));
-            out.writeUInt32NoTag(shared);
-            out.writeUInt32NoTag(key.length - shared);
-            out.writeRawBytes(key, shared, key.length - shared);
-            before = key;
             int count = RevisionList.count(revisions);
-            out.writeUInt32NoTag(count);
-            long last = 0;
-            for (int i = 0; i < count; i++) {
-                long main = RevisionList.main(revisions, i);
-                boolean tombstone = RevisionList.isTombstone(revisions, i);
-                long word = main << 1 | (tombstone ? 1 : 0);
-                out.writeUInt64NoTag(word - last);
-                out.writeUInt64NoTag(RevisionList.sub(revisions, i));
-                last = word;
+            if (failure == null && !block.add(entry)) {
+                failure = new IOException("a key has " + count + " revisions, compact them");
             }
-            newest(RevisionList.main(revisions, count - 1), RevisionList.sub(revisions, count - 1), (last & 1) != 0);
-            out.writeUInt64NoTag(entry.version());
-            if (entry.isLive()) {
-                out.writeUInt64NoTag(entry.createRevision());
-                out.writeUInt64NoTag(entry.leaseId());
+            newest(entry.lastMain(), entry.lastSub(), RevisionList.isTombstone(revisions, count - 1));
+            keys++;
+            if (block.sizeBytes() >= BLOCK_BYTES) {
+                endBlock();
             }
         }
 
@@ -156,19 +112,14 @@ public final class StoredIndex {
             }
         }
 
-        private void endBlock(int nextBytes) {
-            int used = block.length - out.spaceLeft();
-            if (used > 0) {
-                batch.put(Tables.META, blockKey(blocks++), Arrays.copyOf(block, used));
-                if (batch.sizeBytes() >= COMMIT_BYTES) {
-                    commit();
-                }
+        private void endBlock() {
+            if (block.sizeBytes() > 0) {
+                batch.put(Tables.META, blockKey(blocks++), block.toRow());
+                block = new IndexBlock();
             }
-            if (block.length != nextBytes) {
-                block = new byte[nextBytes];
+            if (batch.sizeBytes() >= COMMIT_BYTES) {
+                commit();
             }
-            out = CodedOutputStream.newInstance(block);
-            before = new byte[0];
         }
 
         private void commit() {
@@ -186,7 +137,9 @@ public final class StoredIndex {
         /** Returns what the engine failed with; null if it has everything. */
         @Nullable
         Exception end(long compactRevision) {
-            endBlock(BLOCK_BYTES);
+            endBlock();
+            byte[] header = new byte[64];
+            CodedOutputStream out = CodedOutputStream.newInstance(header);
             byte[] newestRow = new byte[0];
             if (newestMain >= 0) {
                 newestRow = newestIsTombstone
@@ -201,7 +154,7 @@ public final class StoredIndex {
             } catch (IOException e) {
                 throw new UncheckedIOException("there is room", e);
             }
-            batch.put(Tables.META, HEADER, Arrays.copyOf(block, block.length - out.spaceLeft()));
+            batch.put(Tables.META, HEADER, Arrays.copyOf(header, out.getTotalBytesWritten()));
             commit();
             return failure;
         }
@@ -239,11 +192,7 @@ public final class StoredIndex {
             }
             int keys = in.readUInt32();
             for (int block = 0; index.entries() < keys; block++) {
-                byte[] entries = view.get(Tables.META, blockKey(block));
-                if (entries == null) {
-                    throw new IOException("block " + block + " is missing");
-                }
-                readBlock(entries, index);
+                IndexBlock.read(view, blockKey(block), index);
             }
             return newestRow.length == 0 ? 0 : Revision.mainOf(newestRow);
         } catch (IOException e) {
@@ -269,48 +218,26 @@ public final class StoredIndex {
         }
     }
 
-    private static void readBlock(byte[] block, KeyIndex index) throws IOException {
-        CodedInputStream in = CodedInputStream.newInstance(block);
-        byte[] before = {};
-        while (!in.isAtEnd()) {
-            int shared = in.readUInt32();
-            int rest = in.readUInt32();
-            if (shared < 0 || shared > before.length || rest < 0 || rest > block.length - in.getTotalBytesRead()) {
-                throw new IOException("it has a key that is longer than its row");
-            }
-            byte[] key = new byte[shared + rest];
-            System.arraycopy(before, 0, key, 0, shared);
-            System.arraycopy(block, in.getTotalBytesRead(), key, shared, rest);
-            in.skipRawBytes(rest);
-            before = key;
-            index.append(readEntry(in, key));
-        }
-    }
-
-    private static KeyEntry readEntry(CodedInputStream in, byte[] key) throws IOException {
-        int count = in.readUInt32();
-        long word = in.readUInt64();
-        KeyEntry entry = new KeyEntry(key, word >>> 1, in.readUInt64(), (word & 1) != 0);
-        for (int i = 1; i < count; i++) {
-            word += in.readUInt64();
-            entry.append(word >>> 1, in.readUInt64(), (word & 1) != 0);
-        }
-        long version = in.readUInt64();
-        if (version != 0) {
-            entry.live(in.readUInt64(), version, in.readUInt64());
-        }
-        return entry;
-    }
-
     // ---- deleting ----
 
     /** Gives back the room that a stored index takes, if there is one and the engine can. While nobody else writes. */
     public static void delete(StateMachineStorage engine) {
+        deleteRows(engine, key -> !IndexCheckpoint.isPart(key));
+    }
+
+    /** Deletes the checkpoint too, so that the next load reads and verifies every row. */
+    public static void deleteWithCheckpoint(StateMachineStorage engine) {
+        deleteRows(engine, key -> true);
+    }
+
+    private static void deleteRows(StateMachineStorage engine, Predicate<byte[]> which) {
         WriteBatch batch = new WriteBatch();
         try (ReadView view = engine.openReadView();
                 RowCursor rows = view.scan(Tables.META, HEADER, END)) {
             while (rows.next()) {
-                batch.delete(Tables.META, rows.key());
+                if (which.test(rows.key())) {
+                    batch.delete(Tables.META, rows.key());
+                }
             }
             if (!batch.isEmpty()) {
                 engine.commit(batch);

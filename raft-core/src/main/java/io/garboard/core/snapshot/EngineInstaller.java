@@ -50,6 +50,9 @@ public final class EngineInstaller {
     /** There while other voters have the data too. Not in the engine, which may be what cannot be read. */
     private static final String REPLACEABLE = "REPLACEABLE";
 
+    /** Present from when a running member finds corruption until a startup has dropped the stored key index. */
+    private static final String VERIFY = "VERIFY";
+
     private static final byte[] MAGIC = "GARBINST".getBytes(US_ASCII);
     private static final int MARKER_BYTES = MAGIC.length + 2 * Long.BYTES + Integer.BYTES;
 
@@ -110,6 +113,20 @@ public final class EngineInstaller {
     }
 
     // ---- an engine that is damaged ----
+
+    /** Whether startup must read every row. */
+    public boolean mustVerify() throws IOException {
+        return disk.list(directory).contains(VERIFY);
+    }
+
+    /** Not fsynced: if it is lost, the corruption is found again. Any thread. */
+    public void setMustVerify(boolean on) throws IOException {
+        if (on) {
+            disk.create(directory.resolve(VERIFY)).close();
+        } else if (mustVerify()) {
+            disk.delete(directory.resolve(VERIFY));
+        }
+    }
 
     /** Whether another voter has the data too, so that an engine which is damaged may be built anew. */
     public boolean isReplaceable() {

@@ -39,10 +39,24 @@ class MvccModelTest {
     private BufferedStorage storage;
     private MvccStore store;
     private long applied;
+    /** 0 for no checkpoints. */
+    private int checkpointRows;
+
+    private int checkpointsLoaded;
 
     @Test
     void answers_what_the_model_answers() {
         Seeds.forEach(8, "MvccModelTest", random -> new MvccModelTest().run(random));
+    }
+
+    @Test
+    void answers_the_same_after_starting_from_checkpoints() {
+        Seeds.forEach(8, "MvccModelTest", random -> {
+            MvccModelTest test = new MvccModelTest();
+            test.checkpointRows = random.nextInt(4, 30);
+            test.run(random);
+            assertThat(test.checkpointsLoaded).isPositive();
+        });
     }
 
     MvccModelTest() throws StorageException {
@@ -74,11 +88,14 @@ class MvccModelTest {
             if (random.nextInt(3) == 0) {
                 store.compactStep(random.nextInt(1, 30));
             }
+            if (checkpointRows > 0) {
+                store.checkpointStep(checkpointRows);
+            }
             if (random.nextInt(50) == 0) {
                 checkHashes(random);
                 checkHistory(random, published);
             }
-            if (random.nextInt(120) == 0) {
+            if (random.nextInt(checkpointRows > 0 ? 15 : 120) == 0) {
                 restart(random);
             }
         }
@@ -279,7 +296,8 @@ class MvccModelTest {
         boolean isCompacting = store.isCompacting();
         storage.close(storesIndex ? store::storeIndex : engine -> {});
         open();
-        if (storesIndex) {
+        checkpointsLoaded += storesIndex || store.hasReadAllRows() ? 0 : 1;
+        if (storesIndex && checkpointRows == 0) {
             assertThat(store.hasReadAllRows()).isEqualTo(isCompacting);
         }
         if (random.nextBoolean()) {

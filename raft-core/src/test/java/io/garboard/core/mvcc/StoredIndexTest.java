@@ -124,6 +124,70 @@ class StoredIndexTest {
         assertThat(store.keys()).isEqualTo(2);
     }
 
+    private void checkpoint() {
+        while (store.checkpointStep(1000)) {
+            // The next block.
+        }
+    }
+
+    private void crash() throws StorageException {
+        storage.close();
+        open();
+    }
+
+    @Test
+    void anUnfinishedCheckpointLeavesTheLastOneUsableAndIsCleanedUp() throws Exception {
+        putMany();
+        checkpoint();
+        putMany();
+        assertThat(store.checkpointStep(1000)).isTrue();
+        crash();
+        assertThat(store.hasReadAllRows()).isFalse();
+        assertThat(store.currentRevision()).isEqualTo(2 * KEYS + 3);
+
+        StoredIndex.delete(engine);
+        List<byte[]> before = indexRows();
+        checkpoint();
+        crash();
+        assertThat(indexRows()).doesNotContainAnyElementsOf(before.subList(1, before.size()));
+
+        StoredIndex.deleteWithCheckpoint(engine);
+        assertThat(indexRows()).isEmpty();
+    }
+
+    @Test
+    void aCheckpointIsIgnoredOnceItsTombstonesAreCompacted() throws Exception {
+        putMany();
+        put(new byte[] {1});
+        checkpoint();
+        store.beginBatch();
+        store.deleteKeys(List.of(new byte[] {1}));
+        store.deleteKeys(List.of(new byte[1 << 20]));
+        assertThat(store.compact(store.appliedRevision()).isOk()).isTrue();
+        var unused = store.endBatch();
+        assertThat(store.compactStep(2 * KEYS)).isFalse();
+        crash();
+        assertThat(store.keys()).isEqualTo(KEYS);
+    }
+
+    @Test
+    void aCorruptCheckpointIsIgnoredAndReplaced() throws Exception {
+        putMany();
+        checkpoint();
+        for (int row = 0; row < 2; row++) {
+            storage.close();
+            WriteBatch batch = new WriteBatch();
+            batch.put(Tables.META, indexRows().get(row), new byte[44]);
+            engine.commit(batch);
+            open();
+            assertThat(store.hasReadAllRows()).isTrue();
+            checkpoint();
+            crash();
+            assertThat(store.hasReadAllRows()).isFalse();
+            assertThat(store.keys()).isEqualTo(KEYS + 1);
+        }
+    }
+
     @Test
     void anEmptyKeySpaceHasAnIndexToo() throws Exception {
         restart();

@@ -38,11 +38,14 @@ final class MemberSettings {
     private final WalOptions log;
     private final String padding;
     private final boolean hostileValues;
+    private final int checkpointRows;
 
     MemberSettings(Setting setting, SplittableRandom random) {
         for (long id = 1; id <= setting.voters(); id++) {
             founders.add(new ClusterMember(id, "", List.of(url(id)), List.of(), false));
         }
+        // Faults.rotEngine relies on startup finding the damage, so that only one member has any at a time.
+        this.checkpointRows = setting.diskFaults() ? Integer.MAX_VALUE : 30;
         this.strict = random.nextInt(4) == 0;
         this.preVote = random.nextInt(4) != 0;
         this.batchProposals = random.nextBoolean() ? 1000 : 1 + random.nextInt(4);
@@ -125,7 +128,7 @@ final class MemberSettings {
                 LessorConfig.of(ELECTION_MILLIS),
                 watch,
                 new BufferLimits(50, 1L << 20, 2),
-                new ApplyConfig(Duration.ofMillis(100), 20, Duration.ofMillis(5)),
+                new ApplyConfig(Duration.ofMillis(100), 20, Duration.ofMillis(5), checkpointRows),
                 PlainPasswords.CONFIG);
     }
 }

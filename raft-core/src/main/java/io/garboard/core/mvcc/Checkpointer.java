@@ -1,0 +1,114 @@
+package io.garboard.core.mvcc;
+
+import com.google.protobuf.ByteString;
+import io.garboard.core.storage.RowWriter;
+import io.garboard.core.storage.Tables;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Writes {@link IndexCheckpoint}s, a block at a time between batches. The blocks reach the engine in order with the rows, so the
+ * engine has every row that a block mentions. Confined to the apply loop.
+ */
+final class Checkpointer {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Checkpointer.class);
+
+    /** Less than a millisecond of work. */
+    private static final int BLOCK_BYTES = 32 << 10;
+
+    /** Reading a row at startup costs about as much as loading ten from a checkpoint. */
+    private static final int ROWS_PER_CHANGE = 10;
+
+    private static final ByteString NO_END = ByteString.copyFrom(new byte[1]);
+
+    private final RowWriter storage;
+    private final KeyIndex index;
+
+    /** The numbers of the stored blocks, ascending. */
+    private final Deque<Long> blocks;
+
+    /** The one being written, else the last one. */
+    private IndexCheckpoint current;
+
+    private long changesAtStart;
+
+    /** Where the next block begins; null between checkpoints. */
+    private @Nullable ByteString nextKey;
+
+    private boolean failed;
+
+    Checkpointer(RowWriter storage, KeyIndex index, LoadedKeySpace loaded) {
+        this.storage = storage;
+        this.index = index;
+        this.blocks = new ArrayDeque<>(loaded.checkpointBlocks());
+        this.current = loaded.checkpoint();
+    }
+
+    /** Writes one block, if a checkpoint is due or under way; returns whether there is more to write. */
+    boolean step(int rowsMin, long finishedCompactRevision) {
+        ByteString from = nextKey;
+        if (from == null) {
+            if (!isDue(rowsMin, finishedCompactRevision)) {
+                return false;
+            }
+            long first = Math.max(current.endBlock(), blocks.isEmpty() ? 0 : blocks.getLast() + 1);
+            current = new IndexCheckpoint(index.published().revision(), finishedCompactRevision, 0, first, first);
+            changesAtStart = index.changes();
+            from = ByteString.EMPTY;
+        }
+        writeBlock(from, rowsMin);
+        if (failed) {
+            LOG.warn("cannot checkpoint the key index: a key has too many revisions; compact the history");
+            while (!blocks.isEmpty() && blocks.getLast() >= current.firstBlock()) {
+                storage.delete(Tables.META, IndexCheckpoint.blockKey(blocks.removeLast()));
+            }
+        } else if (nextKey == null) {
+            current.putTo(storage);
+            while (blocks.getFirst() < current.firstBlock()) {
+                storage.delete(Tables.META, IndexCheckpoint.blockKey(blocks.removeFirst()));
+            }
+        }
+        return nextKey != null;
+    }
+
+    private boolean isDue(int rowsMin, long finishedCompactRevision) {
+        if (current.revision() == 0) {
+            return Math.max(index.changes(), index.entries()) >= rowsMin;
+        }
+        // kube-apiserver compacts to the revision that it saw at its previous compaction, which never passes this one.
+        if (finishedCompactRevision != current.compactRevision()) {
+            return true;
+        }
+        // Changes are counted from startup; revisions cover the time before.
+        long changes =
+                Math.max(index.changes() - changesAtStart, index.published().revision() - current.revision());
+        return !failed && changes >= Math.max(rowsMin, current.rows() / ROWS_PER_CHANGE);
+    }
+
+    private void writeBlock(ByteString from, int rowsMax) {
+        IndexBlock block = new IndexBlock();
+        nextKey = null;
+        failed = false;
+        index.published().walk(KeyRange.of(from, NO_END), false, entry -> {
+            if (block.sizeBytes() >= BLOCK_BYTES || block.revisions() >= rowsMax) {
+                nextKey = ByteString.copyFrom(entry.key());
+                return false;
+            }
+            failed = !block.add(entry);
+            return !failed;
+        });
+        long number = current.endBlock();
+        storage.put(Tables.META, IndexCheckpoint.blockKey(number), block.toRow());
+        blocks.addLast(number);
+        current = new IndexCheckpoint(
+                current.revision(),
+                current.compactRevision(),
+                current.rows() + block.revisions(),
+                current.firstBlock(),
+                number + 1);
+    }
+}

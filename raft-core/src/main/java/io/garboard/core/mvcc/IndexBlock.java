@@ -1,0 +1,120 @@
+package io.garboard.core.mvcc;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.CodedOutputStream;
+import io.garboard.core.mvcc.KeyEntry.RevisionList;
+import io.garboard.core.storage.Tables;
+import io.garboard.spi.storage.ReadView;
+import io.garboard.spi.storage.StorageException;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.Arrays;
+
+/**
+ * Encodes consecutive entries of the key index as one row. All numbers are protobuf varints. Each key has
+ *
+ * <ul>
+ *   <li>the length of the prefix that it shares with the previous key of the block, then the rest with its length;
+ *   <li>the number of its revisions and, for each, {@code main << 1 | tombstone} less that of the previous one, and sub;
+ *   <li>its version, 0 if it is deleted; otherwise also its create revision and its lease.
+ * </ul>
+ */
+final class IndexBlock {
+
+    /** An entry is encoded in memory and never split. */
+    private static final int REVISIONS_MAX = 1_600_000;
+
+    private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    private final CodedOutputStream out = CodedOutputStream.newInstance(bytes);
+    private byte[] lastKey = {};
+    private int revisions;
+
+    /** Adds the next entry; returns false, having added nothing, if it has too many revisions. */
+    boolean add(KeyEntry entry) {
+        long[] list = entry.revisions();
+        int count = RevisionList.count(list);
+        if (count > REVISIONS_MAX) {
+            return false;
+        }
+        byte[] key = entry.key();
+        // A restore that bumps the revision leaves a row with an empty key.
+        int shared = Math.max(0, Arrays.mismatch(lastKey, key));
+        try {
+            out.writeUInt32NoTag(shared);
+            out.writeUInt32NoTag(key.length - shared);
+            out.writeRawBytes(key, shared, key.length - shared);
+            out.writeUInt32NoTag(count);
+            long previous = 0;
+            for (int i = 0; i < count; i++) {
+                long word = (RevisionList.main(list, i) << 1) | (RevisionList.isTombstone(list, i) ? 1 : 0);
+                out.writeUInt64NoTag(word - previous);
+                out.writeUInt64NoTag(RevisionList.sub(list, i));
+                previous = word;
+            }
+            out.writeUInt64NoTag(entry.version());
+            if (entry.isLive()) {
+                out.writeUInt64NoTag(entry.createRevision());
+                out.writeUInt64NoTag(entry.leaseId());
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        lastKey = key;
+        revisions += count;
+        return true;
+    }
+
+    int sizeBytes() {
+        return out.getTotalBytesWritten();
+    }
+
+    int revisions() {
+        return revisions;
+    }
+
+    byte[] toRow() {
+        try {
+            out.flush();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return bytes.toByteArray();
+    }
+
+    /** Appends the entries of the block in this row of table meta to an index. */
+    static void read(ReadView view, byte[] rowKey, KeyIndex index) throws IOException, StorageException {
+        byte[] block = view.get(Tables.META, rowKey);
+        if (block == null) {
+            throw new IOException("a block is missing");
+        }
+        CodedInputStream in = CodedInputStream.newInstance(block);
+        byte[] key = {};
+        while (!in.isAtEnd()) {
+            int shared = in.readUInt32();
+            int rest = in.readUInt32();
+            if (shared < 0 || shared > key.length || rest < 0 || rest > block.length - in.getTotalBytesRead()) {
+                throw new IOException("a key is longer than its block");
+            }
+            key = Arrays.copyOf(key, shared + rest);
+            System.arraycopy(block, in.getTotalBytesRead(), key, shared, rest);
+            in.skipRawBytes(rest);
+            index.append(readEntry(in, key));
+        }
+    }
+
+    private static KeyEntry readEntry(CodedInputStream in, byte[] key) throws IOException {
+        int count = in.readUInt32();
+        long word = in.readUInt64();
+        KeyEntry entry = new KeyEntry(key, word >>> 1, in.readUInt64(), (word & 1) != 0);
+        for (int i = 1; i < count; i++) {
+            word += in.readUInt64();
+            entry.append(word >>> 1, in.readUInt64(), (word & 1) != 0);
+        }
+        long version = in.readUInt64();
+        if (version != 0) {
+            entry.live(in.readUInt64(), version, in.readUInt64());
+        }
+        return entry;
+    }
+}

@@ -1,0 +1,105 @@
+package io.garboard.core.mvcc;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.garboard.core.storage.RowWriter;
+import io.garboard.core.storage.Tables;
+import io.garboard.spi.storage.ReadView;
+import io.garboard.spi.storage.RowCursor;
+import io.garboard.spi.storage.StorageException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A copy of the key index in table meta, taken while the member runs, so that startup after a crash reads only the rows after
+ * {@code revision}. Its blocks may include later changes too. It is useless once a compaction passes its revision, since that
+ * deletes tombstones which it has not seen.
+ *
+ * <p>Row {@code key_index.} holds the components, 8 bytes each, big-endian. Rows {@code key_index.} and a number of 8 bytes
+ * hold the {@link IndexBlock}s.
+ *
+ * @param compactRevision the last finished compaction when it was begun
+ * @param rows how many rows of the key table it stands for
+ * @param endBlock exclusive
+ */
+record IndexCheckpoint(long revision, long compactRevision, long rows, long firstBlock, long endBlock) {
+
+    static final IndexCheckpoint NONE = new IndexCheckpoint(0, -1, 0, 0, 0);
+
+    private static final Logger LOG = LoggerFactory.getLogger(IndexCheckpoint.class);
+    private static final byte[] HEADER = "key_index.".getBytes(US_ASCII);
+    private static final int HEADER_BYTES = 5 * Long.BYTES;
+
+    static boolean isPart(byte[] key) {
+        return key.length >= HEADER.length && Arrays.equals(key, 0, HEADER.length, HEADER, 0, HEADER.length);
+    }
+
+    static byte[] blockKey(long number) {
+        return ByteBuffer.allocate(HEADER.length + Long.BYTES)
+                .put(HEADER)
+                .putLong(number)
+                .array();
+    }
+
+    /** The numbers of all blocks, ascending, including those of a checkpoint that was never finished. */
+    static List<Long> blocks(ReadView view) throws StorageException {
+        List<Long> numbers = new ArrayList<>();
+        try (RowCursor cursor = view.scan(Tables.META, blockKey(0), blockKey(Long.MAX_VALUE))) {
+            while (cursor.next()) {
+                numbers.add(ByteBuffer.wrap(cursor.key()).getLong(HEADER.length));
+            }
+        }
+        return numbers;
+    }
+
+    void putTo(RowWriter writer) {
+        ByteBuffer row = ByteBuffer.allocate(HEADER_BYTES);
+        row.asLongBuffer().put(new long[] {revision, compactRevision, rows, firstBlock, endBlock});
+        writer.put(Tables.META, HEADER, row.array());
+    }
+
+    /** The stored checkpoint, or {@link #NONE}. */
+    static IndexCheckpoint of(ReadView view) throws StorageException {
+        try {
+            byte[] header = view.get(Tables.META, HEADER);
+            if (header != null && header.length == HEADER_BYTES) {
+                ByteBuffer row = ByteBuffer.wrap(header);
+                return new IndexCheckpoint(row.getLong(), row.getLong(), row.getLong(), row.getLong(), row.getLong());
+            }
+        } catch (StorageException e) {
+            ignore(e);
+        }
+        return NONE;
+    }
+
+    /** Returns null if it is unreadable, or a compaction has passed it. */
+    @Nullable
+    KeyIndex read(ReadView view, long compacted) throws StorageException {
+        if (equals(NONE) || compacted > revision) {
+            return null;
+        }
+        try {
+            KeyIndex index = new KeyIndex();
+            for (long block = firstBlock; block < endBlock; block++) {
+                IndexBlock.read(view, blockKey(block), index);
+            }
+            return index;
+        } catch (IOException | StorageException e) {
+            ignore(e);
+            return null;
+        }
+    }
+
+    private static void ignore(Exception e) throws StorageException {
+        if (e instanceof StorageException failure && failure.kind() != StorageException.Kind.CORRUPT) {
+            throw failure;
+        }
+        LOG.warn("ignoring a corrupt checkpoint of the key index: {}", e.getMessage());
+    }
+}
