@@ -5,6 +5,7 @@ import io.garboard.core.membership.ClusterMember;
 import io.garboard.core.node.NodeLog;
 import io.garboard.core.node.StateMachine;
 import io.garboard.core.storage.AppliedPosition;
+import io.garboard.core.task.HeapShare;
 import io.garboard.core.wal.WalEnvironment;
 import io.garboard.core.wal.WalIdentity;
 import io.garboard.core.wal.WalOptions;
@@ -29,7 +30,9 @@ public final class LogBootstrap {
     private LogBootstrap() {}
 
     static WalOptions options(MemberConfig config) {
-        return WalOptions.DEFAULT.withForce(config.forceLog());
+        return WalOptions.DEFAULT
+                .withCacheBytes(HeapShare.of(WalOptions.DEFAULT.cacheBytes()))
+                .withForce(config.forceLog());
     }
 
     /** The payloads of a new cluster's first entries: the same on each of its founding members. */

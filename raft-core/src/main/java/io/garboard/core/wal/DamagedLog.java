@@ -4,7 +4,6 @@ import io.garboard.core.raft.Entry;
 import io.garboard.core.raft.HardState;
 import io.garboard.core.raft.LogPosition;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -55,28 +54,26 @@ public final class DamagedLog {
             throws IOException {
         DamagedLog log = new DamagedLog(applied);
         for (String name : Recovery.segmentNames(disk, directory)) {
-            log.readSegment(disk, directory.resolve(name), identity);
+            Path path = directory.resolve(name);
+            try (DiskFile file = disk.open(path)) {
+                log.readSegment(new SegmentReader(file), path, identity);
+            }
         }
         return log.state == null || log.end == null ? null : log;
     }
 
-    private void readSegment(Disk disk, Path path, WalIdentity identity) throws IOException {
-        ByteBuffer content;
-        try (DiskFile file = disk.open(path)) {
-            content = ByteBuffer.allocate(Math.toIntExact(file.size()));
-            content.limit(file.read(content, 0)).position(0);
-        }
+    private void readSegment(SegmentReader content, Path path, WalIdentity identity) throws IOException {
         Segment.Header header;
         try {
-            header = Segment.Header.decode(path, content);
+            header = content.header(path);
         } catch (WalCorruptException e) {
             gap();
             return;
         }
         Recovery.checkIdentity(path, header, identity);
         begin(header);
-        for (int at = Segment.Header.BYTES; at + Frame.HEADER_BYTES <= content.limit(); ) {
-            Frame frame = Frame.find(content, at, header.salt());
+        for (int at = Segment.Header.BYTES; content.hasRoomForFrame(at); ) {
+            Frame frame = content.frame(at, header.salt());
             if (frame == null) {
                 at += Frame.ALIGNMENT;
             } else {

@@ -25,8 +25,6 @@ final class Recovery {
     private final WalIdentity identity;
     private final InMemoryLog image;
     private final List<Segment> segments = new ArrayList<>();
-    /** One segment after the other is read into it. */
-    private ByteBuffer segmentBuffer = ByteBuffer.allocate(0);
 
     private Recovery(Disk disk, Path directory, WalIdentity identity, InMemoryLog image) {
         this.disk = disk;
@@ -90,8 +88,8 @@ final class Recovery {
 
     private void recoverSegment(Path path, boolean last) throws IOException {
         DiskFile file = disk.open(path);
-        ByteBuffer buffer = read(file);
-        Segment.Header header = Segment.Header.decode(path, buffer);
+        SegmentReader buffer = new SegmentReader(file);
+        Segment.Header header = buffer.header(path);
         check(path, header);
         Segment segment = new Segment(path, file, header);
         segments.add(segment);
@@ -103,16 +101,6 @@ final class Recovery {
         if (last) {
             endLog(segment, buffer);
         }
-    }
-
-    private ByteBuffer read(DiskFile file) throws IOException {
-        int size = Math.toIntExact(file.size());
-        if (segmentBuffer.capacity() < size) {
-            segmentBuffer = ByteBuffer.allocate(size);
-        }
-        segmentBuffer.clear().limit(size);
-        file.read(segmentBuffer, 0);
-        return segmentBuffer.flip();
     }
 
     static void checkIdentity(Path path, Segment.Header header, WalIdentity identity) throws IOException {
@@ -169,9 +157,9 @@ final class Recovery {
         }
     }
 
-    private void endLog(Segment segment, ByteBuffer buffer) throws IOException {
+    private void endLog(Segment segment, SegmentReader buffer) throws IOException {
         int end = (int) segment.end();
-        if (ZeroFiller.isAllZero(buffer, Math.min(end, buffer.limit()), buffer.limit())) {
+        if (buffer.isZeroFrom(end)) {
             return;
         }
         if (isDamaged(buffer, end, segment.header().salt())) {
@@ -190,13 +178,11 @@ final class Recovery {
      * Whether a frame further on was written when what follows {@code end} had been forced already: then it is no torn
      * tail.
      */
-    private static boolean isDamaged(ByteBuffer buffer, int end, int salt) {
-        for (int at = end; at + Frame.HEADER_BYTES <= buffer.limit(); at += Frame.ALIGNMENT) {
-            if (buffer.getInt(at) == Frame.MAGIC) {
-                Frame frame = Frame.find(buffer, at, salt);
-                if (frame != null && frame.durable() > end) {
-                    return true;
-                }
+    private static boolean isDamaged(SegmentReader buffer, int end, int salt) throws IOException {
+        for (int at = end; buffer.hasRoomForFrame(at); at += Frame.ALIGNMENT) {
+            Frame frame = buffer.frame(at, salt);
+            if (frame != null && frame.durable() > end) {
+                return true;
             }
         }
         return false;

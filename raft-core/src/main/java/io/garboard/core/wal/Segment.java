@@ -193,8 +193,8 @@ final class Segment implements Closeable {
 
     /** The next frame of the chain in what was read of the file; null if what follows is none. */
     @Nullable
-    Frame next(ByteBuffer content) {
-        Frame frame = Frame.find(content, (int) end, header.salt());
+    Frame next(SegmentReader content) throws IOException {
+        Frame frame = content.frame(end, header.salt());
         return frame == null || frame.previousChecksum() != checksum ? null : frame;
     }
 

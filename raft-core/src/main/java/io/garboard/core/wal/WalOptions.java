@@ -25,6 +25,10 @@ public record WalOptions(long segmentBytes, long smallSegmentBytes, long cacheBy
         return new WalOptions(smallSegmentBytes, smallSegmentBytes, cacheBytes, force);
     }
 
+    public WalOptions withCacheBytes(long bytes) {
+        return new WalOptions(segmentBytes, smallSegmentBytes, bytes, force);
+    }
+
     public WalOptions withForce(boolean on) {
         return new WalOptions(segmentBytes, smallSegmentBytes, cacheBytes, on);
     }

@@ -1,5 +1,6 @@
 package io.garboard.core.watch;
 
+import io.garboard.core.task.HeapShare;
 import java.time.Duration;
 
 /**
@@ -35,14 +36,14 @@ public record WatchConfig(
     /** As {@link #of} with etcd's figures for what its flags set. */
     public static final WatchConfig DEFAULT = of((3L << 19) + (1L << 19), Duration.ofMinutes(10));
 
-    /** The limits that suit a heap of 1 GiB, and etcd's figures where etcd has one. */
+    /** The limits that suit this heap, and etcd's figures where etcd has one. */
     public static WatchConfig of(long fragmentBytes, Duration progressInterval) {
         return new WatchConfig(
                 16_384,
                 4L << 20,
-                128L << 20,
+                HeapShare.of(128L << 20),
                 20_000,
-                32L << 20,
+                HeapShare.of(32L << 20),
                 1_000,
                 1L << 20,
                 65_536,

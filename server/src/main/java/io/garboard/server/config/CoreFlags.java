@@ -15,6 +15,7 @@ import io.garboard.core.member.MemberConfig;
 import io.garboard.core.node.NodeConfig;
 import io.garboard.core.storage.BufferLimits;
 import io.garboard.core.storage.Tables;
+import io.garboard.core.task.HeapShare;
 import io.garboard.core.wal.WalIdentity;
 import io.garboard.core.watch.WatchConfig;
 import io.garboard.proxy.RequestLimits;
@@ -81,7 +82,7 @@ public final class CoreFlags {
                 durationOr(flags, "watch-progress-notify-interval", WatchConfig.DEFAULT.progressInterval()));
         this.buffer = new BufferLimits(
                 numberOr(flags, "backend-batch-limit", BufferLimits.DEFAULT.rowsMax()),
-                BufferLimits.DEFAULT.sizeBytesMax(),
+                HeapShare.of(BufferLimits.DEFAULT.sizeBytesMax()),
                 BufferLimits.DEFAULT.frozenMax());
         this.pace = new ApplyConfig(
                 durationOr(flags, "backend-batch-interval", ApplyConfig.DEFAULT.commitInterval()),
