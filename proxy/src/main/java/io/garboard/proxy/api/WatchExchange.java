@@ -16,7 +16,10 @@ final class WatchExchange extends PolledExchange<WatchRequest, WatchResponse> {
 
     private final WatchService watch;
     private final WatchSendMetrics metrics;
+    private final FanOutPace pace = new FanOutPace();
     private @Nullable WatchStream stream;
+    private @Nullable WatchResponse held;
+    private boolean paused;
 
     WatchExchange(Opening<WatchResponse> opening, WatchService watch, WatchSendMetrics metrics) {
         super(opening);
@@ -31,7 +34,30 @@ final class WatchExchange extends PolledExchange<WatchRequest, WatchResponse> {
 
     @Override
     protected @Nullable WatchResponse poll() {
-        return stream == null ? null : stream.poll();
+        if (stream == null || paused) {
+            return null;
+        }
+        WatchResponse next = held;
+        if (next != null) {
+            held = null;
+            return next;
+        }
+        next = stream.poll();
+        if (next == null) {
+            pace.drained(System.nanoTime());
+            return null;
+        }
+        long pauseMillis = pace.pauseMillis(next, System.nanoTime());
+        if (pauseMillis == 0) {
+            return next;
+        }
+        held = next;
+        paused = true;
+        later(pauseMillis, () -> {
+            paused = false;
+            schedulePump();
+        });
+        return null;
     }
 
     @Override
@@ -41,7 +67,7 @@ final class WatchExchange extends PolledExchange<WatchRequest, WatchResponse> {
 
     @Override
     protected @Nullable Status ending() {
-        EtcdError end = stream == null ? null : stream.ended();
+        EtcdError end = stream == null || held != null ? null : stream.ended();
         return end == null ? null : GrpcErrors.status(end);
     }
 

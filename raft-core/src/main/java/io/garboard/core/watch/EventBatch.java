@@ -238,6 +238,13 @@ final class EventBatch {
                     : response.toBuilder().setWatchId(watchId).build();
         }
 
+        void appendTo(WatchResponse.Builder merged) {
+            merged.setHeader(response.getHeader());
+            for (int i = 0; i < count(); i++) {
+                merged.addEvents(response.getEvents(i));
+            }
+        }
+
         /** One more place holds it; returns whether it is the only one. */
         boolean hold() {
             return holders.getAndIncrement() == 0;

@@ -9,6 +9,7 @@ import io.garboard.core.watch.WatchRequestHandler.RequestQueue;
 import io.garboard.etcd.rpc.WatchCreateRequest;
 import io.garboard.etcd.wire.WatchResponse;
 import java.util.ArrayDeque;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
@@ -153,10 +154,19 @@ final class HubStream implements WatchStream {
         /** What a waiting response costs besides its events. */
         private static final int OVERHEAD_BYTES = 64;
 
-        /** The watch id is set when it is taken out, on the transport's thread. */
-        private record Waiting(SharedResponse response, long watchId, int costBytes) {}
+        /** Events join their watcher's waiting response once this part of the queue is full: by default at 128, as in etcd. */
+        private static final int MERGE_FROM_PART = 128;
 
-        private final ArrayDeque<Waiting> queue = new ArrayDeque<>(4);
+        private static final int MERGED_BYTES_MAX = 64 << 10;
+
+        private final ArrayDeque<QueuedResponse> queue = new ArrayDeque<>(4);
+
+        /** Each watcher's last response, as long as nothing but events has been queued after it. */
+        private final Map<Long, QueuedResponse> mergeable = new HashMap<>(0);
+
+        /** Counts merged responses singly. */
+        private int size;
+
         private long bytes;
         private @Nullable SharedResponse last;
         private boolean transportWaits = true;
@@ -186,7 +196,7 @@ final class HubStream implements WatchStream {
                 if (closed) {
                     return true;
                 }
-                enqueue(response, watchId);
+                enqueue(response, watchId, !evenIfFull && response.count() > 0);
                 wake = transportWaits;
                 transportWaits = false;
             }
@@ -197,10 +207,25 @@ final class HubStream implements WatchStream {
         }
 
         @SuppressWarnings("ReferenceEquality") // the very same message, whose bytes are counted already
-        private void enqueue(SharedResponse response, long watchId) {
+        private void enqueue(SharedResponse response, long watchId, boolean mayMerge) {
             int cost = OVERHEAD_BYTES + (response == last ? 0 : response.sizeBytes());
             last = response;
-            queue.add(new Waiting(response, watchId, cost));
+            QueuedResponse target =
+                    mayMerge && size >= config.responsesMax() / MERGE_FROM_PART ? mergeable.get(watchId) : null;
+            if (target == null
+                    || target.sizeBytes() + response.sizeBytes()
+                            > Math.min(MERGED_BYTES_MAX, config.fragmentBytes() / 2)) {
+                target = new QueuedResponse(watchId);
+                queue.add(target);
+                if (mayMerge) {
+                    mergeable.put(watchId, target);
+                } else if (!mergeable.isEmpty()) {
+                    // No event may overtake a progress notification, a cancellation or a fragment.
+                    mergeable.clear();
+                }
+            }
+            target.add(response, cost);
+            size++;
             bytes += cost;
             counters.pendingBytes.addAndGet(OVERHEAD_BYTES + (response.hold() ? response.sizeBytes() : 0));
             counters.pendingEvents.add(response.count());
@@ -212,7 +237,7 @@ final class HubStream implements WatchStream {
         }
 
         private boolean checkFull() {
-            boolean full = queue.size() >= config.responsesMax()
+            boolean full = size >= config.responsesMax()
                     || bytes >= config.responseBytesMax()
                     || (!queue.isEmpty() && counters.pendingBytes.get() >= config.allResponseBytesMax());
             refused |= full;
@@ -221,7 +246,7 @@ final class HubStream implements WatchStream {
 
         /** The next response; after null, {@code onReady} runs when there is one. */
         private @Nullable WatchResponse poll() {
-            Waiting next;
+            QueuedResponse next;
             boolean room;
             synchronized (this) {
                 next = queue.poll();
@@ -229,19 +254,22 @@ final class HubStream implements WatchStream {
                     transportWaits = true;
                     return null;
                 }
-                bytes -= next.costBytes;
+                mergeable.remove(next.watchId(), next);
+                size -= next.parts().size();
+                bytes -= next.costBytes();
                 if (queue.isEmpty()) {
                     last = null;
                 }
-                room = refused && queue.size() <= config.responsesMax() / 2 && bytes <= config.responseBytesMax() / 2;
+                room = refused && size <= config.responsesMax() / 2 && bytes <= config.responseBytesMax() / 2;
                 refused &= !room;
             }
-            release(next.response);
+            next.parts().forEach(this::release);
             if (room) {
                 schedule();
             }
-            counters.events.add(next.response.count());
-            return next.response.to(next.watchId);
+            WatchResponse response = next.build();
+            counters.events.add(response.getEventsCount());
+            return response;
         }
 
         private void release(SharedResponse response) {
@@ -251,9 +279,11 @@ final class HubStream implements WatchStream {
 
         /** Throws away what waits; the stream is closed and takes nothing more. */
         private synchronized void clear() {
-            for (Waiting waiting : queue) {
-                release(waiting.response);
+            for (QueuedResponse waiting : queue) {
+                waiting.parts().forEach(this::release);
             }
+            mergeable.clear();
+            size = 0;
             queue.clear();
             bytes = 0;
             last = null;

@@ -16,6 +16,7 @@ import io.garboard.etcd.rpc.WatchCreateRequest;
 import io.garboard.etcd.wire.WatchResponse;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -84,6 +85,33 @@ class WatchHubTest {
             assertThat(response.getWatchId()).isEqualTo(-1);
             assertThat(response.getHeader().getRevision()).isEqualTo(2);
         });
+    }
+
+    @Test
+    void a_backlog_is_merged_per_watcher_but_never_across_a_progress_notification() {
+        WatchHub hub = hub(WatchConfig.DEFAULT);
+        WatchStream stream = hub.open(INTERNAL, () -> {});
+        int watchers = 200;
+        for (int i = 0; i < watchers; i++) {
+            stream.create(watch("a").build());
+        }
+        settle(hub);
+        drain(stream);
+
+        hub.publish(List.of(put("a", "1"), put("a", "2"), put("a", "3")));
+        stream.requestProgress();
+        settle(hub);
+        hub.publish(List.of(put("a", "4"), put("a", "5")));
+        settle(hub);
+
+        List<String> expected = new ArrayList<>(Collections.nCopies(watchers, "3 events to revision 4"));
+        expected.add("0 events to revision 4");
+        expected.addAll(Collections.nCopies(watchers, "2 events to revision 6"));
+        assertThat(drain(stream))
+                .map(r -> r.getEventsCount() + " events to revision "
+                        + r.getHeader().getRevision())
+                .isEqualTo(expected);
+        assertThat(hub.counters().pendingBytes()).isZero();
     }
 
     @Test

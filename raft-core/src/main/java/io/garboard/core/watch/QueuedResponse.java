@@ -1,0 +1,52 @@
+package io.garboard.core.watch;
+
+import io.garboard.core.watch.EventBatch.SharedResponse;
+import io.garboard.etcd.wire.WatchResponse;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Consecutive responses for one watcher, which are sent as one. Guarded by its queue until it is taken out. */
+final class QueuedResponse {
+
+    private final long watchId;
+    private final List<SharedResponse> parts = new ArrayList<>(1);
+    private long sizeBytes;
+    private long costBytes;
+
+    QueuedResponse(long watchId) {
+        this.watchId = watchId;
+    }
+
+    void add(SharedResponse part, int partCostBytes) {
+        parts.add(part);
+        sizeBytes += part.sizeBytes();
+        costBytes += partCostBytes;
+    }
+
+    long watchId() {
+        return watchId;
+    }
+
+    List<SharedResponse> parts() {
+        return parts;
+    }
+
+    long sizeBytes() {
+        return sizeBytes;
+    }
+
+    /** What it counts against the queue's limit. */
+    long costBytes() {
+        return costBytes;
+    }
+
+    /** All events, under the last part's header. */
+    WatchResponse build() {
+        if (parts.size() == 1) {
+            return parts.get(0).to(watchId);
+        }
+        WatchResponse.Builder merged = WatchResponse.newBuilder().setWatchId(watchId);
+        parts.forEach(part -> part.appendTo(merged));
+        return merged.build();
+    }
+}
