@@ -69,6 +69,7 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
     private volatile @Nullable OpenStreams streams;
 
     private @Nullable SilenceMonitor silence;
+    private @Nullable BandwidthPings bandwidthPings;
     private @Nullable Future<?> deadline;
     private long movedBytes;
     private boolean stalledBefore;
@@ -269,7 +270,10 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
                 established = true;
             }
         }
-        if (msg instanceof ByteBuf bytes && ClientConnection.isLineLong(channel)) {
+        if (bandwidthPings != null && msg instanceof ByteBuf frame && bandwidthPings.withholds(frame)) {
+            frame.release();
+            promise.trySuccess();
+        } else if (msg instanceof ByteBuf bytes && ClientConnection.isLineLong(channel)) {
             int sizeBytes = bytes.readableBytes();
             super.write(ctx, msg, promise.unvoid().addListener(sent -> {
                 movedBytes += sizeBytes;
@@ -285,6 +289,13 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
         OpenStreams open = new OpenStreams(http2, rules.maxStreams(), connections);
         connection.addListener(open);
         streams = open;
+        ChannelHandlerContext above = ctx.pipeline().context(http2);
+        bandwidthPings = new BandwidthPings(channel.eventLoop(), () -> {
+            if (!closing && channel.isActive()) {
+                var unused = http2.encoder().writePing(above, true, BandwidthPings.PAYLOAD, above.newPromise());
+                above.flush();
+            }
+        });
         PingPolicy pings = new PingPolicy(rules.pings());
         var flow = new ForgivingFlowController(connection.remote().flowController(), new Sent(pings));
         connection.remote().flowController(flow);
