@@ -54,7 +54,9 @@ final class ScheduledCompactions {
     /** Takes a step if one is due; returns when to look again, {@link Long#MAX_VALUE} if nothing is known to be there. */
     long stepIfDue() throws StorageException {
         long untilStepNanos = deleteIfDue();
-        answerWaiters(store.finishedCompactRevision());
+        if (!waiters.isEmpty()) {
+            answerWaiters(store.finishedCompactRevision());
+        }
         return untilStepNanos;
     }
 

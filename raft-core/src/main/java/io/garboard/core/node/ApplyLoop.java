@@ -91,9 +91,14 @@ final class ApplyLoop {
         return !committed.isFull();
     }
 
-    void enqueueCommitted(List<CommittedEntry> batch) {
+    /** @param here whether the caller's thread may apply it */
+    void enqueueCommitted(List<CommittedEntry> batch, boolean here) {
         committed.offer(batch);
-        loop.wake();
+        if (here) {
+            loop.runOrWake();
+        } else {
+            loop.wake();
+        }
     }
 
     boolean hasRoomForReads() {

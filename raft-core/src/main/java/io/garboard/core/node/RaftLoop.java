@@ -8,6 +8,7 @@ import io.garboard.core.raft.Membership;
 import io.garboard.core.raft.Message;
 import io.garboard.core.raft.RaftCore;
 import io.garboard.core.raft.Ready;
+import io.garboard.core.task.HeapShare;
 import io.garboard.core.task.Loop;
 import io.garboard.core.wal.WriteAheadLog;
 import java.io.IOException;
@@ -28,6 +29,12 @@ final class RaftLoop {
 
     /** How much is given to the apply loop at a time; also what is read back from disk at a time after a restart. */
     private static final long COMMITTED_BYTES = 4 << 20;
+
+    /** A WAL replay reads faster than it applies, and would fill a small heap. Proposals are in memory anyway. */
+    private static final long REPLAY_BYTES = HeapShare.of(128L << 20);
+
+    /** An entry up to this size takes less time to apply than another thread takes to wake up. */
+    private static final long SMALL_ENTRY_BYTES = 16 << 10;
 
     private static final int INBOX_MESSAGES = 4096;
 
@@ -342,7 +349,8 @@ final class RaftLoop {
     private boolean hasRoom() {
         boolean room = !snapshots.isInstalling()
                 && applyLoop.hasRoom()
-                && state.unappliedBytes() <= config.limits().unapplied().bytes();
+                && state.unappliedBytes() <= config.limits().unapplied().bytes()
+                && (state.unappliedBytes() <= REPLAY_BYTES || proposer.pendingCount() > 0);
         if (state.waitsForRoom == room) {
             state.waitsForRoom = !room;
         }
@@ -361,6 +369,9 @@ final class RaftLoop {
         }
         publisher.publish();
         state.addCommitted(bytes);
-        applyLoop.enqueueCommitted(batch);
+        // A single member sends no heartbeats that a slow command could delay.
+        List<Proposal> waiting = batch.get(0).attachment();
+        boolean lone = batch.size() == 1 && waiting != null && waiting.size() <= 2 && bytes <= SMALL_ENTRY_BYTES;
+        applyLoop.enqueueCommitted(batch, lone && core.mayReadLocally() && !proposer.hasWork());
     }
 }

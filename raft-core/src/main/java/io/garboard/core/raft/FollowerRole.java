@@ -63,7 +63,7 @@ final class FollowerRole extends Role {
     }
 
     private void heardFromLeader(Message message) {
-        check(leaderId == 0 || leaderId == message.from(), "two leaders in term " + core.term());
+        check(leaderId == 0 || leaderId == message.from(), "two leaders in term {}", core.term());
         leaderId = message.from();
         ticksSinceLeader = 0;
     }

@@ -10,6 +10,13 @@ public final class InvariantViolation extends RuntimeException {
     }
 
     /** Stays on in production: consensus that is wrong must stop, not go on. */
+    /** For the hot path: the message is formatted only on failure. */
+    static void check(boolean holds, String format, long number) {
+        if (!holds) {
+            throw new InvariantViolation(format.replace("{}", Long.toString(number)));
+        }
+    }
+
     static void check(boolean holds, String message) {
         if (!holds) {
             throw new InvariantViolation(message);

@@ -67,7 +67,7 @@ public final class RaftCore {
 
     /** A message came from another member. */
     public void step(Message message) {
-        check(message.to() == id(), "a message for member " + Long.toHexString(message.to()));
+        check(message.to() == id(), "a message for another member");
         if (message instanceof SnapshotReady snapshot) {
             installation.offer(snapshot);
         } else if (termState.admit(message)) {

@@ -71,7 +71,7 @@ final class RaftLog {
     }
 
     long term(long index) {
-        check(knows(index), "no term of entry " + index);
+        check(knows(index), "no term of entry {}", index);
         return index >= unstableFrom
                 ? unstable.get((int) (index - unstableFrom)).term()
                 : stable.term(index);
@@ -90,7 +90,7 @@ final class RaftLog {
     }
 
     void append(Entry entry) {
-        check(entry.index() == lastIndex() + 1, "entry " + entry + " after " + lastIndex());
+        check(entry.index() == lastIndex() + 1, "entry {} does not follow the last one", entry.index());
         unstable.add(entry);
         if (entry.type() == EntryType.CONFIG) {
             unappliedConfigs.add(entry.index());
@@ -130,7 +130,7 @@ final class RaftLog {
     /** Raises the commit index, unless it is there already. */
     void commitTo(long index) {
         if (index > commitIndex) {
-            check(index <= lastIndex(), "committed entry " + index + " is not here, the last is " + lastIndex());
+            check(index <= lastIndex(), "committed entry {} is not here", index);
             commitIndex = index;
         }
     }
@@ -201,7 +201,7 @@ final class RaftLog {
     }
 
     void applied(long index) {
-        check(index <= applyingIndex, "entry " + index + " was applied before it was given out");
+        check(index <= applyingIndex, "entry {} was applied before it was given out", index);
         appliedIndex = Math.max(appliedIndex, index);
         while (!unappliedConfigs.isEmpty() && unappliedConfigs.getFirst() <= appliedIndex) {
             unappliedConfigs.removeFirst();

@@ -3,7 +3,7 @@ package io.garboard.core.task;
 /** A {@link Body} that is called again and again. The methods are for any thread. */
 public interface Loop {
 
-    /** What a loop does. Always called by the same thread. */
+    /** What a loop does. Calls never overlap, and each sees the effects of the one before. */
     @FunctionalInterface
     interface Body {
 
@@ -21,6 +21,11 @@ public interface Loop {
 
     /** The body has something to do: it is called soon, even if it is being called right now. Cheap; never blocks. */
     void wake();
+
+    /** As {@link #wake}, but an idle loop's body may be called on this thread, which saves a context switch. */
+    default void runOrWake() {
+        wake();
+    }
 
     /** Calls the body one last time and waits until that has returned. Not from the body itself. */
     void close();

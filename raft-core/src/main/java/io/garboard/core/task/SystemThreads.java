@@ -4,6 +4,7 @@ import io.garboard.core.task.Loop.Body;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -18,6 +19,9 @@ final class SystemThreads implements MemberThreads {
 
     private static final Logger LOG = LoggerFactory.getLogger(SystemThreads.class);
     private static final long IDLE_SECONDS = 60;
+
+    /** Two steps that ask for the same moment differ by less than this. */
+    private static final long TIMER_SLACK_NANOS = 200_000;
 
     /** Hands tasks to their workers when their time has come; does nothing else. */
     private final ScheduledThreadPoolExecutor timer =
@@ -151,6 +155,14 @@ final class SystemThreads implements MemberThreads {
         private final AtomicReference<State> state = new AtomicReference<>(State.WOKEN);
         private volatile boolean closing;
 
+        /** Held during a step, and before the first and after the last. */
+        private final Semaphore turn = new Semaphore(0);
+
+        /** When the thread's last step ended, and how long it sleeps from then. Guarded by {@link #turn}. */
+        private long sleptAtNanos;
+
+        private long sleepNanos;
+
         ThreadLoop(String name, Body body) {
             this.body = body;
             this.thread = daemon(this::run, name);
@@ -169,6 +181,23 @@ final class SystemThreads implements MemberThreads {
             }
         }
 
+        @Override
+        public void runOrWake() {
+            if (!turn.tryAcquire()) {
+                wake();
+                return;
+            }
+            boolean oversleeps = true;
+            try {
+                oversleeps = body.step() < sleepNanos - (System.nanoTime() - sleptAtNanos) - TIMER_SLACK_NANOS;
+            } finally {
+                turn.release();
+                if (oversleeps) {
+                    wake();
+                }
+            }
+        }
+
         private void run() {
             while (true) {
                 // First: a caller that finds it WOKEN relies on the step that follows.
@@ -178,9 +207,13 @@ final class SystemThreads implements MemberThreads {
                 if (last) {
                     return;
                 }
+                sleptAtNanos = System.nanoTime();
+                sleepNanos = waitNanos;
+                turn.release();
                 if (waitNanos > 0 && state.compareAndSet(State.WORKING, State.ASLEEP)) {
                     LockSupport.parkNanos(this, waitNanos);
                 }
+                turn.acquireUninterruptibly();
             }
         }
 

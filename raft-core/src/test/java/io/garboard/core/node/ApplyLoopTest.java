@@ -46,7 +46,8 @@ class ApplyLoopTest {
             () -> {});
 
     private void commit(long index, long term) {
-        loop.enqueueCommitted(List.of(new CommittedEntry(new Entry(index, term, EntryType.NORMAL, new byte[0]), null)));
+        loop.enqueueCommitted(
+                List.of(new CommittedEntry(new Entry(index, term, EntryType.NORMAL, new byte[0]), null)), false);
         loop.doWork();
     }
 
