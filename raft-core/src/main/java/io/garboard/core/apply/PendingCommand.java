@@ -52,6 +52,11 @@ public final class PendingCommand implements Proposal {
     }
 
     @Override
+    public boolean isAwaited() {
+        return !context.isEnded();
+    }
+
+    @Override
     public int encodedSize() {
         return command.getSerializedSize();
     }

@@ -140,6 +140,11 @@ public final class ReplicatedState implements StateMachine {
     }
 
     @Override
+    public void walDurable(long index) {
+        storage.walDurable(index);
+    }
+
+    @Override
     public long durableIndex() {
         return storage.durableIndex();
     }

@@ -10,10 +10,12 @@ import io.garboard.core.peer.wire.PeerRequest;
 import io.garboard.core.peer.wire.PeerResponse;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
+import java.util.Comparator;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -25,6 +27,8 @@ final class LeaderRequests implements AutoCloseable {
 
     /** Between two attempts, so that a leader that cannot be reached is not asked without a pause. */
     private static final long PAUSE_MILLIS = 50;
+
+    private static final long RENEWAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
      * What is to be done by the leader.
@@ -51,6 +55,7 @@ final class LeaderRequests implements AutoCloseable {
     private final Scheduler scheduler;
     private final long timeoutMillis;
     private final Set<Attempt<?>> open = ConcurrentHashMap.newKeySet();
+    private final AtomicLong attempts = new AtomicLong();
     private volatile boolean closed;
 
     LeaderRequests(Node node, PeerNetwork network, Scheduler scheduler, long timeoutMillis) {
@@ -69,6 +74,15 @@ final class LeaderRequests implements AutoCloseable {
         }
     }
 
+    /** Repeats calls to an earlier leader, and overdue renewals: a lease would expire before these time out. */
+    void retryUnanswered() {
+        if (!open.isEmpty()) {
+            open.stream()
+                    .sorted(Comparator.comparingLong((Attempt<?> attempt) -> attempt.number))
+                    .forEach(Attempt::retryIfUnanswered);
+        }
+    }
+
     /** One request on its way. Exactly one of its methods is called after each beginning. */
     final class Attempt<T> implements PeerCallback, ResponseCallback<T> {
 
@@ -77,6 +91,12 @@ final class LeaderRequests implements AutoCloseable {
         private final ResponseCallback<T> callback;
         private final long deadlineNanos = scheduler.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
         private final AtomicBoolean ended = new AtomicBoolean();
+        private final long number = attempts.incrementAndGet();
+
+        /** The member whose answer is awaited; 0 if none is. */
+        private volatile long askedId;
+
+        private volatile long askedNanos;
 
         private Attempt(RequestContext context, Call<T> call, ResponseCallback<T> callback) {
             this.context = context;
@@ -84,7 +104,19 @@ final class LeaderRequests implements AutoCloseable {
             this.callback = callback;
         }
 
+        private void retryIfUnanswered() {
+            long asked = askedId;
+            boolean overdue = call.request().hasLeaseRenew() && scheduler.nanoTime() - askedNanos >= RENEWAL_NANOS;
+            if (asked != 0 && (overdue || asked != node.leadership().leaderId())) {
+                begin();
+            }
+        }
+
         private void begin() {
+            askedId = 0;
+            if (ended.get()) {
+                return;
+            }
             Leadership leadership = node.leadership();
             long leftMillis = TimeUnit.NANOSECONDS.toMillis(deadlineNanos - scheduler.nanoTime());
             if (context.isEnded()) {
@@ -96,12 +128,15 @@ final class LeaderRequests implements AutoCloseable {
             } else if (leadership.isLeader()) {
                 call.here().accept(this);
             } else {
+                askedNanos = scheduler.nanoTime();
+                askedId = leadership.leaderId();
                 network.call(leadership.leaderId(), call.request(), leftMillis, this);
             }
         }
 
         /** Tries once more, a little later. */
         void again() {
+            askedId = 0;
             scheduler.after(PAUSE_MILLIS, this::begin);
         }
 

@@ -21,6 +21,7 @@ final class MemberServices {
     private final Defragmenter defragmenter;
     private final ClientSnapshots clientSnapshots;
     private final LeaderRequests leaderRequests;
+    private final LinkMonitor links;
     private final RaftKvService kv;
     private final RaftLeaseService lease;
     private final RaftMaintenanceService maintenance;
@@ -53,6 +54,7 @@ final class MemberServices {
         defragmenter = new Defragmenter(environment.threads(), state.storage());
         clientSnapshots = new ClientSnapshots(environment.threads(), state.storage(), faults);
         leaderRequests = new LeaderRequests(node, network, scheduler, config.requestMillis());
+        links = new LinkMonitor(node, config.node(), network, state.members(), scheduler);
         kv = new RaftKvService(proposals, reads, state);
         lease = new RaftLeaseService(proposals, leaderRequests, state);
         maintenance = new RaftMaintenanceService(
@@ -76,6 +78,16 @@ final class MemberServices {
         encryption = new RaftEncryptionService(state, proposals, snapshots, network, self);
         passwords = new PasswordThread(environment.threads(), environment.nanoClock());
         auth = new RaftAuthService(config.auth(), proposals, passwords, state, environment.random());
+    }
+
+    LinkMonitor links() {
+        return links;
+    }
+
+    /** On the scheduler. */
+    void checkPeers() {
+        links.check();
+        leaderRequests.retryUnanswered();
     }
 
     Quota quota() {

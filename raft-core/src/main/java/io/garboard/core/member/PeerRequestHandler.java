@@ -70,6 +70,11 @@ final class PeerRequestHandler implements PeerHandler {
     }
 
     @Override
+    public void exited(long memberId) {
+        node.exited(memberId);
+    }
+
+    @Override
     public void notSent(Message message) {
         if (message instanceof Message.HeartbeatRequest) {
             heartbeatSendFailures.increment();
@@ -160,6 +165,7 @@ final class PeerRequestHandler implements PeerHandler {
                                 to(callback, status -> PeerResponse.newBuilder()
                                         .setStatus(status)
                                         .build()));
+            case REACH -> services.links().answer(fromMemberId, request.getReach(), callback);
             case BODY_NOT_SET -> callback.answer(PeerResponses.refused(EtcdError.NOT_CAPABLE));
         }
     }

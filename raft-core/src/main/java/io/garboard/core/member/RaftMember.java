@@ -203,7 +203,7 @@ public final class RaftMember implements Member, AutoCloseable {
                 faults.halt("the storage engine is corrupt: " + damage.getMessage(), damage);
             }
         });
-        metrics = new RaftMemberMetrics(state, services, peers, engines, snapshots, scrub);
+        metrics = new RaftMemberMetrics(node, state, services, peers, engines, snapshots, scrub);
         corruption = new CorruptionMonitor(
                 services.proposals(), network, state.members(), services.maintenance(), self, config.requestMillis());
         AttributePublisher attributes =
@@ -217,6 +217,7 @@ public final class RaftMember implements Member, AutoCloseable {
                 config.requestMillis());
         new PeriodicTasks(scheduler, services.proposals(), state, services.quota(), compaction)
                 .start(config, attributes, versions, snapshots, corruption, scrub);
+        scheduler.every(LinkMonitor.CHECK_MILLIS, services::checkPeers);
         leaderChanges.started(node.leadership().leaderId() != 0, () -> {
             attributes.publish();
             versions.check();
@@ -323,6 +324,11 @@ public final class RaftMember implements Member, AutoCloseable {
     @Override
     public boolean hasLeader() {
         return node.leadership().leaderId() != 0;
+    }
+
+    @Override
+    public String unavailability() {
+        return node.unavailability();
     }
 
     @Override

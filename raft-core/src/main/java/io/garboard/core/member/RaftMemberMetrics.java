@@ -2,21 +2,25 @@ package io.garboard.core.member;
 
 import io.garboard.core.lease.Lessor;
 import io.garboard.core.mvcc.MvccCounters;
-import io.garboard.core.node.Node;
+import io.garboard.core.node.RaftNode;
+import io.garboard.core.raft.LeadershipMove;
 import io.garboard.core.service.MemberMetric;
 import io.garboard.core.service.MemberMetrics;
 import io.garboard.core.storage.EngineScrub;
 import io.garboard.core.watch.WatchCounters;
 import io.garboard.spi.storage.StorageException;
 import io.garboard.spi.storage.StorageSize;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.stream.Collectors;
 
 /** Gathers what the parts count. */
 final class RaftMemberMetrics implements MemberMetrics {
 
     private static final StorageSize UNKNOWN = new StorageSize(0, 0);
 
+    private final RaftNode node;
     private final MemberState state;
     private final MemberServices services;
     private final PeerRequestHandler peers;
@@ -25,12 +29,14 @@ final class RaftMemberMetrics implements MemberMetrics {
     private final EngineScrub scrub;
 
     RaftMemberMetrics(
+            RaftNode node,
             MemberState state,
             MemberServices services,
             PeerRequestHandler peers,
             MemberStorage engines,
             MemberSnapshots snapshots,
             EngineScrub scrub) {
+        this.node = node;
         this.state = state;
         this.services = services;
         this.peers = peers;
@@ -49,7 +55,7 @@ final class RaftMemberMetrics implements MemberMetrics {
 
     @Override
     public long value(MemberMetric metric) {
-        Node node = services.proposals().node();
+
         MvccCounters mvcc = state.store().counters();
         WatchCounters watch = state.hub().counters();
         Lessor.Counters leases = state.lessor().counters();
@@ -93,6 +99,7 @@ final class RaftMemberMetrics implements MemberMetrics {
             case LEASES_REVOKED -> leases.revoked();
             case LEASES_RENEWED -> leases.renewed();
             case LEASES_EXPIRED -> leases.expired();
+            case WAL_STALLED -> node.isWalStalled() ? 1 : 0;
             case APPLY_STALLED -> node.status().applyStalled() ? 1 : 0;
             case ENGINE_REBUILDING -> snapshots.isRebuilding() ? 1 : 0;
             case ENGINE_REPLACED -> engines.replacesDamaged() ? 1 : 0;
@@ -105,6 +112,11 @@ final class RaftMemberMetrics implements MemberMetrics {
     @Override
     public Map<String, Long> learnerPromotionsFailed() {
         return services.cluster().promotions().failed();
+    }
+
+    @Override
+    public Map<String, Long> leadershipMoves() {
+        return Arrays.stream(LeadershipMove.values()).collect(Collectors.toMap(LeadershipMove::label, node::moves));
     }
 
     @Override

@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * Feeds the state machine: committed entries, in their order, as many at a time as have come in, and then the reads that
  * waited for them.
  *
- * <p>Confined to one thread, but for {@link #start}, {@link #wake} and {@link #close}; the raft loop adds to the queues.
+ * <p>Its steps never overlap, and nothing else may use it but for {@link #start}, {@link #wake} and {@link #close}; the raft loop adds to the queues.
  * What the state machine throws halts the member, and ends this loop.
  */
 final class ApplyLoop {
@@ -37,7 +37,6 @@ final class ApplyLoop {
     /** Reads that may go on once {@code index} is applied. */
     private record Reads(long index, List<ReadIndexCallback> callbacks) {}
 
-    private final ThreadConfinement confinement = new ThreadConfinement();
     private final NodeState state;
     private final StateMachine stateMachine;
     private final Leadership.Listener leadershipListener;
@@ -99,6 +98,10 @@ final class ApplyLoop {
         } else {
             loop.wake();
         }
+    }
+
+    void walDurable(long index) {
+        stateMachine.walDurable(index);
     }
 
     boolean hasRoomForReads() {
@@ -290,7 +293,7 @@ final class ApplyLoop {
 
     /** Ends everything that still waits. */
     private void abandon() {
-        confinement.check();
+
         for (List<CommittedEntry> batch = committed.poll(); batch != null; batch = committed.poll()) {
             gathered.addAll(batch);
         }

@@ -12,7 +12,7 @@ public interface Node extends AutoCloseable {
      * EtcdError#TOO_MANY_REQUESTS}, on the caller's thread, if the queue is full or the state machine
      * is too far behind; with {@link EtcdError#STOPPED} if the node stops first; with {@link
      * EtcdError#TIMEOUT} or one of its kin, by etcd's rules, if it takes longer than a request may; with {@link
-     * EtcdError#LEADER_CHANGED} if it was lost with its leader.
+     * EtcdError#LEADER_CHANGED} if it may have been lost with its leader.
      */
     void propose(Proposal proposal);
 

@@ -26,6 +26,7 @@ final class NodeSnapshots {
     private final NodeState state;
     private final RaftCore core;
     private final WriteAheadLog log;
+    private final WalWriter wal;
     private final SnapshotSender sender;
 
     /** The members that one is being sent to; there is no second until the outcome is told. */
@@ -35,7 +36,8 @@ final class NodeSnapshots {
 
     private @Nullable SnapshotInstall installing;
 
-    NodeSnapshots(NodeState state, RaftCore core, WriteAheadLog log, SnapshotSender sender) {
+    NodeSnapshots(NodeState state, RaftCore core, WriteAheadLog log, WalWriter wal, SnapshotSender sender) {
+        this.wal = wal;
         this.state = state;
         this.core = core;
         this.log = log;
@@ -47,7 +49,7 @@ final class NodeSnapshots {
     }
 
     boolean hasWork() {
-        return !outcomes.isEmpty() || (installing != null && installing.equals(state.installed));
+        return !outcomes.isEmpty() || (installing != null && installing.equals(state.installed) && wal.isIdle());
     }
 
     boolean isInstalling() {
@@ -64,7 +66,7 @@ final class NodeSnapshots {
             }
         }
         SnapshotInstall snapshot = installing;
-        if (snapshot != null && snapshot.equals(state.installed)) {
+        if (snapshot != null && snapshot.equals(state.installed) && wal.isIdle()) {
             begin(snapshot);
             installing = null;
         }
@@ -77,6 +79,7 @@ final class NodeSnapshots {
                 new LogPosition(snapshot.index(), snapshot.term()),
                 new HardState(known.term(), known.votedFor(), snapshot.index(), known.missing()));
         state.firstIndex = log.firstIndex();
+        state.lastIndex = log.lastIndex();
         core.installed();
         LOG.info("WAL reset after snapshot: index={} term={}", snapshot.index(), snapshot.term());
     }

@@ -1,12 +1,14 @@
 package io.garboard.core.node;
 
-import io.garboard.core.raft.LogReader;
+import io.garboard.core.raft.LeadershipMove;
 import io.garboard.core.raft.MemberProgress;
 import io.garboard.core.raft.Membership;
 import io.garboard.core.raft.RaftCore;
 import io.garboard.core.raft.Ready.SnapshotInstall;
 import io.garboard.core.raft.RoleKind;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -56,10 +58,20 @@ final class NodeState {
     /** How often it had not ticked for a while by then, or had tried to hand over the leadership. */
     volatile long pauses;
 
-    volatile boolean transfersLeadership;
+    volatile boolean leadershipInDoubt;
 
     /** Nothing is applied any more although entries wait for it, see {@link ApplyProgress}. */
     volatile boolean applyStalled;
+
+    /** As much waits for the WAL as may. */
+    volatile boolean walFull;
+
+    volatile boolean walStalled;
+
+    /** See {@link Availability}. */
+    volatile String unavailability = "";
+
+    final Map<LeadershipMove, Long> moves = new ConcurrentHashMap<>();
 
     volatile boolean raftLoopEnded;
 
@@ -118,23 +130,18 @@ final class NodeState {
         private final NodeConfig config;
         private final NodeState state;
         private final RaftCore core;
-        private final LogReader log;
+
         private final LongSupplier clock;
         private final Runnable leadershipChanged;
         private long lastLeaderId;
 
         /** @param leadershipChanged called when another leadership has been told */
-        Publisher(
-                NodeConfig config,
-                NodeState state,
-                RaftCore core,
-                LogReader log,
-                LongSupplier clock,
-                Runnable leadershipChanged) {
+        Publisher(NodeConfig config, NodeState state, RaftCore core, LongSupplier clock, Runnable leadershipChanged) {
+
             this.config = config;
             this.state = state;
             this.core = core;
-            this.log = log;
+
             this.clock = clock;
             this.leadershipChanged = leadershipChanged;
             state.tickedNanos = clock.getAsLong();
@@ -149,14 +156,15 @@ final class NodeState {
             if (state.commitIndex != core.commitIndex()) {
                 state.commitIndex = core.commitIndex();
             }
-            if (state.lastIndex != log.lastIndex()) {
-                state.lastIndex = log.lastIndex();
+            for (LeadershipMove move = core.takeMove(); move != null; move = core.takeMove()) {
+                state.moves.merge(move, 1L, Long::sum);
+                LOG.info("leadership moves: reason={} term={}: {}", move.label(), core.term(), move.text());
             }
             if (state.lacksEntries != core.lacksEntries()) {
                 publishLack(core.lacksEntries());
             }
-            if (state.transfersLeadership != core.isTransferringLeadership()) {
-                publishTransfer(core.isTransferringLeadership());
+            if (state.leadershipInDoubt != core.isLeadershipInDoubt()) {
+                publishDoubt(core.isLeadershipInDoubt());
             }
             Leadership known = state.leadership;
             if (known.term() != core.term() || known.leaderId() != core.leaderId() || state.role != core.role()) {
@@ -170,11 +178,11 @@ final class NodeState {
 
         /** Before the successor hears of it; its end is told when it counts already. */
         @SuppressWarnings("NonAtomicVolatileUpdate") // one writer
-        private void publishTransfer(boolean underWay) {
+        private void publishDoubt(boolean underWay) {
             if (!underWay) {
                 state.pauses++;
             }
-            state.transfersLeadership = underWay;
+            state.leadershipInDoubt = underWay;
         }
 
         private void publishLack(boolean lacksEntries) {

@@ -19,6 +19,11 @@ public interface Proposal {
      */
     boolean begin();
 
+    /** Whether its caller still waits. Asked before it is proposed again. */
+    default boolean isAwaited() {
+        return true;
+    }
+
     /** The length of what {@link #encode} writes. Called more than once, so remember it. */
     int encodedSize();
 

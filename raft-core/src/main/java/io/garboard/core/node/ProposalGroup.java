@@ -157,6 +157,7 @@ record ProposalGroup(EntryType type, Origin origin, long term, long tick, int by
         private final ArrayDeque<ProposalGroup> groups = new ArrayDeque<>();
         private final ArrayDeque<Dropped> dropped = new ArrayDeque<>();
         private long bytes;
+        private long unknownUpTo = Long.MIN_VALUE;
 
         Inflight(Failure failure) {
             this.failure = failure;
@@ -203,7 +204,7 @@ record ProposalGroup(EntryType type, Origin origin, long term, long tick, int by
                     if (group.origin().sequence() == sequence && group.term() == term) {
                         return group.proposals();
                     }
-                    failure.fail(group, EtcdError.LEADER_CHANGED);
+                    overtaken(group);
                 }
             }
             return null;
@@ -214,6 +215,20 @@ record ProposalGroup(EntryType type, Origin origin, long term, long tick, int by
             while (!groups.isEmpty() && groups.getFirst().term() < term) {
                 ProposalGroup group = groups.removeFirst();
                 bytes -= group.bytes();
+                overtaken(group);
+            }
+        }
+
+        /** Groups up to this sequence number may have been committed unseen. */
+        void unknownUpTo(long sequence) {
+            unknownUpTo = sequence;
+        }
+
+        /** It cannot be committed from now on. A change of membership is not repeated: its checks are out of date. */
+        private void overtaken(ProposalGroup group) {
+            if (group.type() == EntryType.NORMAL && group.origin().sequence() > unknownUpTo) {
+                dropped.addLast(new Dropped(group, Long.MIN_VALUE));
+            } else {
                 failure.fail(group, EtcdError.LEADER_CHANGED);
             }
         }

@@ -133,7 +133,7 @@ final class Proposer {
     }
 
     private boolean hasForwarded(EntryType type) {
-        return forwarded.hasNext(type) && uncommitted.hasRoom();
+        return forwarded.hasNext(type) && uncommitted.hasRoom() && !state.walFull;
     }
 
     private @Nullable ProposalGroup nextDropped() {
@@ -148,7 +148,7 @@ final class Proposer {
             return false;
         }
         if (core.role() == RoleKind.LEADER) {
-            return core.mayPropose(type) && uncommitted.hasRoom();
+            return core.mayPropose(type) && uncommitted.hasRoom() && !state.walFull;
         }
         return core.leaderId() != 0
                 && inflight.bytes() < config.limits().uncommittedBytes()
@@ -163,7 +163,7 @@ final class Proposer {
         }
         for (ProposalGroup group = nextDropped(); group != null; group = nextDropped()) {
             inflight.removeDropped();
-            propose(group.type(), group.tick(), group.bytes(), group.proposals());
+            proposeAgain(group);
         }
         if (!commands.isEmpty() && mayPropose(EntryType.NORMAL)) {
             proposeCommands();
@@ -177,6 +177,22 @@ final class Proposer {
             if (begins(change)) {
                 propose(EntryType.CONFIG, ticks, change.encodedSize(), List.of(change));
             }
+        }
+    }
+
+    private void proposeAgain(ProposalGroup group) {
+        List<Proposal> awaited = new ArrayList<>();
+        int bytes = group.bytes();
+        for (Proposal proposal : group.proposals()) {
+            if (proposal.isAwaited()) {
+                awaited.add(proposal);
+            } else {
+                bytes -= ProposalGroup.sizeOf(proposal);
+                fail(proposal, EtcdError.REQUEST_CANCELED);
+            }
+        }
+        if (!awaited.isEmpty()) {
+            propose(group.type(), group.tick(), bytes, awaited);
         }
     }
 
@@ -296,6 +312,11 @@ final class Proposer {
         ProposalGroup.Origin origin = ProposalGroup.originOf(committed.data());
         boolean mine = origin.memberId() == config.memberId() && origin.incarnation() == incarnation;
         return mine ? inflight.committed(committed.type(), origin.sequence(), committed.term()) : null;
+    }
+
+    /** A snapshot replaces entries that this member has not seen, and any group so far may be in them. */
+    void skipsEntries() {
+        inflight.unknownUpTo(sequence);
     }
 
     /** A tick has passed: requests that have waited too long are given up. */

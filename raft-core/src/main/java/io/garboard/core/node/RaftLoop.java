@@ -2,7 +2,6 @@ package io.garboard.core.node;
 
 import io.garboard.core.node.StateMachine.CommittedEntry;
 import io.garboard.core.raft.Entry;
-import io.garboard.core.raft.HardState;
 import io.garboard.core.raft.InvariantViolation;
 import io.garboard.core.raft.Membership;
 import io.garboard.core.raft.Message;
@@ -17,13 +16,14 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Drives the core: gives it what has come in, writes down what it wants written, sends what it wants sent and gives what is
  * committed to the apply loop.
  *
- * <p>Confined to one thread, but for what is marked. What is thrown halts the member, and ends this loop.
+ * <p>Its steps never overlap, and nothing else may use it but for what is marked. What is thrown halts the member, and ends this loop.
  */
 final class RaftLoop {
 
@@ -49,6 +49,9 @@ final class RaftLoop {
     /** Members to which messages were lost; bounded, since there is one element a member. */
     private final Set<Long> unreachable = ConcurrentHashMap.newKeySet();
 
+    /** Members whose process seems to have ended. */
+    private final Set<Long> exited = ConcurrentHashMap.newKeySet();
+
     // ---- what it works with ----
 
     private final NodeConfig config;
@@ -62,12 +65,11 @@ final class RaftLoop {
     private final FirstElection firstElection;
     private final ApplyLoop applyLoop;
     private final Loop loop;
-    private final ThreadConfinement confinement = new ThreadConfinement();
+    private final WalWriter wal;
+    private final Availability availability;
 
     private long nextTickNanos;
     private long appliedSeen;
-    /** A commit index that is not in the log: it goes with the next entries, or on the next tick if none come. */
-    private @Nullable HardState unsaved;
 
     /** Completed while the loop does not run. */
     private volatile CompletableFuture<Void> ended = CompletableFuture.completedFuture(null);
@@ -93,15 +95,24 @@ final class RaftLoop {
         this.proposer = new Proposer(config, state, core, timeoutCause, environment.random());
         this.reads = new ReadRequests(config, core, environment.random(), applyLoop);
         this.transfers = new TransferRequests(config, core);
-        this.snapshots = new NodeSnapshots(state, core, log, environment.snapshotSender());
+        this.wal = new WalWriter(log, core, state, environment, this::fsyncDone);
+        this.availability = new Availability(config, state, core, wal);
+        this.snapshots = new NodeSnapshots(state, core, log, wal, environment.snapshotSender());
         this.firstElection = new FirstElection(config, state, core, environment.transport());
         this.applyProgress = new ApplyProgress(config, state, core);
         this.retention = new LogRetention(config, log, environment.snapshotSender());
         this.nextTickNanos = environment.clock().getAsLong();
         this.appliedSeen = state.appliedIndex;
-        this.publisher =
-                new NodeState.Publisher(config, state, core, log, environment.clock(), this::leadershipChanged);
+        this.publisher = new NodeState.Publisher(config, state, core, environment.clock(), this::leadershipChanged);
         this.loop = environment.threads().loop("raft", this::step);
+    }
+
+    private void fsyncDone() {
+        loop.runOrWake();
+    }
+
+    RaftCore core() {
+        return core;
     }
 
     private void leadershipChanged() {
@@ -133,6 +144,11 @@ final class RaftLoop {
         loop.wake();
     }
 
+    void exited(long memberId) {
+        exited.add(memberId);
+        loop.wake();
+    }
+
     /**
      * Ends it, and waits for that: it transfers the leadership, refuses what is new, and goes on until everything that is
      * committed is with the apply loop, or that has failed or applies nothing any more.
@@ -142,6 +158,7 @@ final class RaftLoop {
         loop.wake();
         ended.join();
         loop.close();
+        wal.close();
     }
 
     // ---- the loop ----
@@ -186,6 +203,7 @@ final class RaftLoop {
 
     /** Gives out what is committed, as far as there is room; returns whether that is all. */
     private boolean finish(long nowNanos) throws IOException {
+        wal.takeOutcome();
         takeApplied();
         processReady();
         if (nanosToTick(nowNanos) <= 0) {
@@ -194,10 +212,8 @@ final class RaftLoop {
         }
         boolean done =
                 state.applyLoopEnded || state.applyStalled || (!core.hasCommitted() && !snapshots.isInstalling());
-        if (done) {
-            saveCommit();
-        }
-        return done;
+        wal.saveCommit();
+        return done && wal.isIdle();
     }
 
     /** Ends everything that still waits. */
@@ -220,6 +236,8 @@ final class RaftLoop {
                 || snapshots.hasWork()
                 || !inbox.isEmpty()
                 || !unreachable.isEmpty()
+                || !exited.isEmpty()
+                || wal.hasWork()
                 || core.hasReady()
                 || newMembership() != null
                 || (core.hasCommitted() && hasRoom());
@@ -227,27 +245,42 @@ final class RaftLoop {
 
     /** Does everything that is to be done now. */
     void doWork(long nowNanos) throws IOException {
-        confinement.check();
+        wal.takeOutcome();
         takeApplied();
         if (nowNanos - nextTickNanos >= 0) {
             tick(nowNanos);
         }
         core.takesSnapshot(state.takesSnapshot);
         for (Message message = inbox.poll(); message != null; message = inbox.poll()) {
-            if (!proposer.receive(message)) {
+            if (!isIgnored(message) && !proposer.receive(message)) {
                 core.step(message);
             }
         }
-        unreachable.removeIf(memberId -> {
-            core.unreachable(memberId);
-            return true;
-        });
+        drain(unreachable, core::unreachable);
+        drain(exited, core::exited);
         transfers.begin();
         reads.begin();
         proposer.propose();
         send(proposer.takeOutgoing());
         processReady();
         publisher.publish();
+        availability.update();
+    }
+
+    private boolean isIgnored(Message message) {
+        return (state.walFull && message instanceof Message.AppendRequest)
+                || (availability.withdraws()
+                        && message instanceof Message.HeartbeatRequest
+                        && message.term() == core.term());
+    }
+
+    private static void drain(Set<Long> memberIds, LongConsumer action) {
+        if (!memberIds.isEmpty()) {
+            memberIds.removeIf(memberId -> {
+                action.accept(memberId);
+                return true;
+            });
+        }
     }
 
     private void tick(long nowNanos) throws IOException {
@@ -255,13 +288,17 @@ final class RaftLoop {
         // After a pause of the process, time is not made up for: what was missed was missed by everyone's clock.
         nextTickNanos = Math.max(nextTickNanos + config.tickNanos(), nowNanos);
         applyProgress.tick(snapshots.isInstalling());
-        core.tick();
+        // An election must not time out while its votes wait for this member's disk.
+        if (core.leaderId() != 0 || !wal.holdsMessages()) {
+            core.tick();
+        }
         firstElection.tick();
         proposer.tick(nowNanos);
         reads.tick(state.applyStalled);
         transfers.tick();
         state.progress = core.progress();
-        saveCommit();
+        wal.tick();
+        availability.tick();
         retention.dropOldEntries(state.durableIndex, state.progress);
         state.firstIndex = log.firstIndex();
     }
@@ -299,17 +336,18 @@ final class RaftLoop {
         while (core.hasReady() || (core.hasCommitted() && hasRoom())) {
             process(core.ready(hasRoom() ? COMMITTED_BYTES : 0));
         }
+        applyLoop.walDurable(core.durableIndex());
     }
 
     private void process(Ready ready) throws IOException {
         // Before a message leaves, this member must no longer answer by what it was before.
         publisher.publish();
-        send(ready.messages());
-        persist(ready);
-        send(ready.messagesAfterPersist());
+        wal.process(ready);
+        applyLoop.walDurable(core.durableIndex());
         enqueueCommitted(ready.committed());
         snapshots.send(ready.needSnapshot());
         if (ready.snapshot() != null) {
+            proposer.skipsEntries();
             snapshots.install(ready.snapshot());
             applyLoop.wake();
         }
@@ -319,30 +357,6 @@ final class RaftLoop {
     private void send(List<Message> messages) {
         if (!messages.isEmpty()) {
             environment.transport().send(messages);
-        }
-    }
-
-    private void persist(Ready ready) throws IOException {
-        if (ready.hardState() != null) {
-            unsaved = ready.hardState();
-        }
-        if (!ready.mustForce()) {
-            return;
-        }
-        List<Entry> entries = ready.entries();
-        log.append(entries, unsaved, true);
-        unsaved = null;
-        if (!entries.isEmpty()) {
-            Entry last = entries.get(entries.size() - 1);
-            core.persisted(last.index(), last.term());
-        }
-    }
-
-    /** So that damage to what was committed last is found at open even if nothing was written after it. */
-    private void saveCommit() throws IOException {
-        if (unsaved != null) {
-            log.append(List.of(), unsaved, false);
-            unsaved = null;
         }
     }
 

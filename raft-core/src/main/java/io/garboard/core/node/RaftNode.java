@@ -3,6 +3,7 @@ package io.garboard.core.node;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.node.Node.ReadIndexCallback;
 import io.garboard.core.node.Node.TransferCallback;
+import io.garboard.core.raft.LeadershipMove;
 import io.garboard.core.raft.Message;
 import io.garboard.core.raft.Message.ProposalDropped;
 import io.garboard.core.raft.Message.ProposeRequest;
@@ -177,6 +178,32 @@ public final class RaftNode implements Node {
         raftLoop.wake();
     }
 
+    /** Offers the leadership to a voter that reaches more members. The core may decline. */
+    public void preferLeader(long memberId) {
+        raftLoop.transfers.prefer(memberId);
+        raftLoop.wake();
+    }
+
+    /** A member's connection closed and a new one was refused. */
+    public void exited(long memberId) {
+        raftLoop.exited(memberId);
+    }
+
+    /** Why another member should serve this one's clients; empty if there is no reason, or no other voter. */
+    public String unavailability() {
+        return state.unavailability;
+    }
+
+    /** Whether a WAL fsync has been running for an election timeout. */
+    public boolean isWalStalled() {
+        return state.walStalled;
+    }
+
+    /** How many moves of the leadership this member has reported for a reason. */
+    public long moves(LeadershipMove reason) {
+        return state.moves.getOrDefault(reason, 0L);
+    }
+
     /** What was sent to a member last may be lost: a leader finds out anew what it has. */
     public void unreachable(long memberId) {
         raftLoop.unreachable(memberId);
@@ -238,7 +265,7 @@ public final class RaftNode implements Node {
     public long pauses() {
         // In this order: the loop counts a pause before it says that it has ticked.
         long sinceNanos = environment.clock().getAsLong() - state.tickedNanos;
-        return config.isPause(sinceNanos) || state.transfersLeadership ? -1 : state.pauses;
+        return config.isPause(sinceNanos) || state.leadershipInDoubt ? -1 : state.pauses;
     }
 
     @Override

@@ -28,6 +28,7 @@ final class ReadRequests {
     private long context;
 
     private boolean begun;
+    private long askedInTerm;
     private int ticks;
 
     ReadRequests(NodeConfig config, RaftCore core, RandomGenerator random, ApplyLoop applyLoop) {
@@ -50,6 +51,9 @@ final class ReadRequests {
 
     /** Begins a round for all reads that wait, unless one is under way. */
     void begin() {
+        if (!round.isEmpty() && core.leaderId() != 0 && (!begun || askedInTerm != core.term())) {
+            ask();
+        }
         if (!hasWork()) {
             return;
         }
@@ -63,6 +67,7 @@ final class ReadRequests {
 
     private void ask() {
         begun = core.readIndex(++context);
+        askedInTerm = core.term();
     }
 
     /** A round was answered: its reads go on once the apply loop has applied its index. */

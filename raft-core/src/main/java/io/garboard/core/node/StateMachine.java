@@ -74,6 +74,12 @@ public interface StateMachine {
     long durableIndex();
 
     /**
+     * This member's WAL has fsynced the committed entries up to this one. Later ones may be applied, but their effects must not
+     * reach the disk: a crash would leave the state ahead of the WAL. Called on the raft loop.
+     */
+    default void walDurable(long index) {}
+
+    /**
      * Does a bounded piece of work that is not in the log: a step of a compaction, handing rows to the engine. Called
      * after every batch and whenever the time it asked for has passed, never while a batch is applied. Entries wait
      * meanwhile, so a piece is about a millisecond.

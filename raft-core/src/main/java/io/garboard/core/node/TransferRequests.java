@@ -2,12 +2,14 @@ package io.garboard.core.node;
 
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.node.Node.TransferCallback;
+import io.garboard.core.raft.LeadershipMove;
 import io.garboard.core.raft.MemberProgress;
 import io.garboard.core.raft.RaftCore;
 import io.garboard.core.raft.RoleKind;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Transfers the leadership when an operator asks for it, and before a stop. {@link #request} is for any thread, the
@@ -29,6 +31,9 @@ final class TransferRequests {
     private final BoundedQueue<Request> queue = new BoundedQueue<>(REQUESTS);
     private final List<Pending> pending = new ArrayList<>();
     private long ticks;
+
+    /** 0 if nobody. */
+    private final AtomicLong preferred = new AtomicLong();
     /** 0 until a stop has begun. */
     private long stopDeadlineTick;
 
@@ -44,11 +49,19 @@ final class TransferRequests {
         }
     }
 
+    /** Any thread. */
+    void prefer(long memberId) {
+        preferred.set(memberId);
+    }
+
     boolean hasWork() {
-        return !queue.isEmpty();
+        return !queue.isEmpty() || preferred.get() != 0;
     }
 
     void begin() {
+        if (preferred.get() != 0) {
+            core.yieldLeadership(preferred.getAndSet(0), LeadershipMove.BROKEN_LINK);
+        }
         for (Request next = queue.poll(); next != null; next = queue.poll()) {
             begin(next);
         }
@@ -59,7 +72,7 @@ final class TransferRequests {
             request.callback.fail(EtcdError.NOT_LEADER);
         } else if (request.toMemberId == core.leaderId()) {
             request.callback.transferred();
-        } else if (!core.transferLeadership(request.toMemberId)) {
+        } else if (!core.transferLeadership(request.toMemberId, LeadershipMove.REQUESTED)) {
             request.callback.fail(EtcdError.BAD_LEADER_TRANSFEREE);
         } else {
             pending.add(new Pending(request, ticks + (long) TIMEOUT_ELECTIONS * config.electionTicks()));
@@ -118,7 +131,7 @@ final class TransferRequests {
                 .max(Comparator.comparing(MemberProgress::recentlyActive)
                         .thenComparing(MemberProgress::matchIndex)
                         .thenComparing(MemberProgress::memberId))
-                .filter(member -> core.transferLeadership(member.memberId()))
+                .filter(member -> core.transferLeadership(member.memberId(), LeadershipMove.SHUTDOWN))
                 .isPresent();
     }
 

@@ -21,6 +21,9 @@ public interface PeerHandler {
      */
     void unreachable(long memberId);
 
+    /** A connection to the member closed and a new one was refused, so its process has probably ended. */
+    default void exited(long memberId) {}
+
     /**
      * This message was not sent and never will be, so the receiver has certainly not seen it. A message of which nothing is
      * heard may have arrived or not.

@@ -7,6 +7,7 @@ import io.garboard.core.raft.Message.VoteRequest;
 import io.garboard.core.raft.Message.VoteResponse;
 import java.util.HashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Asks for votes and counts the answers.
@@ -22,8 +23,12 @@ final class CandidateRole extends Role {
     private final Map<Long, Boolean> votes = new HashMap<>();
     private int ticks;
 
-    CandidateRole(RaftCore core, boolean preVote) {
+    /** Null if the leader asked for this election. */
+    private final @Nullable LeadershipMove reason;
+
+    CandidateRole(RaftCore core, boolean preVote, @Nullable LeadershipMove reason) {
         super(core);
+        this.reason = reason;
         this.preVote = preVote;
         this.electionTicks = core.drawElectionTicks();
     }
@@ -34,15 +39,37 @@ final class CandidateRole extends Role {
     }
 
     /** Counts its own vote and asks the others. With no other voter the election is won here and now. */
-    void begin(boolean transfer) {
-        RaftLog log = core.log();
-        long term = preVote ? core.term() + 1 : core.term();
+    void begin() {
         for (Long voter : core.membership().voters()) {
             if (voter != core.id()) {
-                core.send(new VoteRequest(core.id(), voter, term, preVote, log.lastIndex(), log.lastTerm(), transfer));
+                ask(voter);
             }
         }
         count(core.id(), true);
+    }
+
+    private void ask(long voter) {
+        RaftLog log = core.log();
+        long term = preVote ? core.term() + 1 : core.term();
+        core.send(new VoteRequest(core.id(), voter, term, preVote, log.lastIndex(), log.lastTerm(), reason == null));
+    }
+
+    /** Members that lose their leader at the same moment would split the vote, so their pre-votes settle who stands. */
+    @Override
+    public void on(VoteRequest request) {
+        super.on(request);
+        if (!preVote || !request.preVote() || request.term() != core.term() + 1 || core.lacksEntries()) {
+            return;
+        }
+        LogPosition theirs = new LogPosition(request.lastIndex(), request.lastTerm());
+        if (theirs.isBefore(core.log().end())) {
+            // It ignored this member's request if it still had a leader then.
+            if (!votes.containsKey(request.from())) {
+                ask(request.from());
+            }
+        } else if (theirs.equals(core.log().end()) && request.from() < core.id()) {
+            core.termState().becomeFollower(core.term(), 0);
+        }
     }
 
     /** The first answer of a member counts. */
@@ -65,8 +92,11 @@ final class CandidateRole extends Role {
 
     private void won() {
         if (preVote) {
-            core.termState().becomeCandidate(false, false);
+            core.termState().becomeCandidate(false, reason);
         } else {
+            if (reason != null && core.membership().voters().size() > 1) {
+                core.moved(reason);
+            }
             core.termState().becomeLeader();
         }
     }

@@ -50,11 +50,19 @@ final class FollowerRole extends Role {
     @Override
     void tick() {
         ticksSinceLeader++;
-        int patience = core.avoidsLeading() ? LAST_RESORT_TIMEOUTS : 1;
-        if (ticksSinceLeader >= patience * electionTicks && core.isElectable()) {
+        if (ticksSinceLeader >= timeoutTicks() && core.isElectable()) {
             ticksSinceLeader = 0;
             core.termState().campaign();
         }
+    }
+
+    private int timeoutTicks() {
+        if (core.avoidsLeading()) {
+            return LAST_RESORT_TIMEOUTS * electionTicks;
+        }
+        // Pre-votes break ties, so the first attempt after a leader falls silent needs little spread.
+        int least = core.config().electionTicks();
+        return leaderId != 0 && core.config().preVote() ? least + (electionTicks - least) / 4 : electionTicks;
     }
 
     @Override
@@ -77,16 +85,22 @@ final class FollowerRole extends Role {
         }
         RaftLog log = core.log();
         if (request.previousIndex() < log.commitIndex()) {
-            // What is committed is the same on both sides, so nothing is left to do but to make sure of that.
+            // What is committed is the same on both sides.
             checkCommitted(request);
-            core.send(accept(request.from(), log.commitIndex()));
-            return;
-        }
-        if (!log.matches(request.previousIndex(), request.previousTerm())) {
+            long known = log.commitIndex() - request.previousIndex();
+            if (known >= request.entries().size()) {
+                core.send(accept(request.from(), log.commitIndex()));
+                return;
+            }
+            // A leader repeats entries until a slow disk lets this member acknowledge them, and adds the new ones.
+            log.appendFromLeader(
+                    request.entries().subList((int) known, request.entries().size()));
+        } else if (!log.matches(request.previousIndex(), request.previousTerm())) {
             core.send(reject(request));
             return;
+        } else {
+            log.appendFromLeader(request.entries());
         }
-        log.appendFromLeader(request.entries());
         long matched = request.previousIndex() + request.entries().size();
         log.commitTo(Math.min(request.commitIndex(), matched));
         core.acknowledge(accept(request.from(), matched));
@@ -180,7 +194,7 @@ final class FollowerRole extends Role {
     @Override
     public void on(TimeoutNow request) {
         if (core.isElectable() && !core.avoidsLeading()) {
-            core.termState().becomeCandidate(false, true);
+            core.termState().becomeCandidate(false, null);
         }
     }
 }

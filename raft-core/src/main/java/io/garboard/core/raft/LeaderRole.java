@@ -19,11 +19,16 @@ final class LeaderRole extends Role {
     /** A leader that is removed leads on for so long, without a vote of its own (the thesis, section 4.2.2). */
     private static final int TICKS_AFTER_REMOVAL = 2;
 
+    /** Followers that are silent for so long may have seen this member's port refuse them. */
+    private static final int DOUBT_TICKS = 3;
+
     private static final byte[] NO_COMMANDS = {};
 
     final Replication replication;
     private final ReadIndexRequests reads;
     private final LeadershipTransfer transfer;
+    private final DiskLag diskLag;
+    private boolean quorumSilent;
     /** The entry that this term was opened with. */
     private long openingIndex;
 
@@ -43,6 +48,7 @@ final class LeaderRole extends Role {
         this.replication = new Replication(core);
         this.reads = new ReadIndexRequests(core, replication);
         this.transfer = new LeadershipTransfer(core, replication);
+        this.diskLag = new DiskLag(core.log());
     }
 
     /** Opens the term with an entry of its own: only with it can older entries be committed (the paper, section 5.4.2). */
@@ -68,12 +74,20 @@ final class LeaderRole extends Role {
 
     @Override
     void tick() {
-        if (++ticks >= core.config().electionTicks()) {
+        int electionTicks = core.config().electionTicks();
+        if (++ticks >= electionTicks) {
             ticks = 0;
-            if (!replication.takeQuorumActivity()) {
-                core.termState().becomeFollower(core.term(), 0);
-                return;
-            }
+            replication.forgetActivity();
+        }
+        replication.tick();
+        quorumSilent = !replication.hasHeardQuorum(DOUBT_TICKS);
+        if (!replication.hasHeardQuorum(electionTicks)) {
+            // They may still hear this member, and would wait for another election timeout.
+            resign(replication.mostAdvancedSilentVoter(electionTicks), LeadershipMove.QUORUM_LOST);
+            return;
+        }
+        if (diskLag.tick() >= electionTicks) {
+            core.yieldLeadership(replication.mostAdvancedVoter(), LeadershipMove.SLOW_DISK);
         }
         commitIndexAtTick = core.log().commitIndex();
         transfer.tick();
@@ -81,16 +95,25 @@ final class LeaderRole extends Role {
             transfer.beginWithNext();
         }
         if (!core.membership().isVoter(core.id()) && ++ticksSinceRemoved >= TICKS_AFTER_REMOVAL) {
-            leave();
+            // Those that stay have had time to hear that the change is certain.
+            resign(replication.mostAdvancedVoter(), LeadershipMove.REMOVED);
             return;
         }
-        replication.tick();
         replication.heartbeat(reads.latestRoundId());
     }
 
-    /** Those that stay have had time to hear that the change is certain; one of them is asked to take over. */
-    private void leave() {
-        long successor = replication.mostAdvancedVoter();
+    /** This role ends. */
+    void deposed() {
+        if (transfer.isUnderWay()) {
+            core.moved(transfer.reason());
+        }
+    }
+
+    /** @param successor asked to take over; 0 for nobody */
+    private void resign(long successor, LeadershipMove reason) {
+        if (!transfer.isUnderWay()) {
+            core.moved(reason);
+        }
         if (successor != 0) {
             core.send(new TimeoutNow(core.id(), successor, core.term()));
         }
@@ -237,15 +260,22 @@ final class LeaderRole extends Role {
             return;
         }
         progress.heardFrom();
-        progress.resume();
-        if (progress.isSnapshotDelivered()) {
-            replication.askAfterSnapshot(response.from());
-        } else if (progress.match() < core.log().lastIndex() || progress.isProbing()) {
-            // Also one that seems to have everything: it may have been started anew with less.
-            replication.sendOne(response.from(), progress);
+        // Each round of reads brings a response, and a member with a slow disk would be sent its backlog every time.
+        if (progress.takeTurn() || response.readContext() == 0) {
+            resend(response.from(), progress);
         }
         if (response.readContext() != 0) {
             reads.confirmed(response.readContext(), response.from());
+        }
+    }
+
+    private void resend(long memberId, Progress progress) {
+        progress.resume();
+        if (progress.isSnapshotDelivered()) {
+            replication.askAfterSnapshot(memberId);
+        } else if (progress.match() < core.log().lastIndex() || progress.isProbing()) {
+            // Also one that seems to have everything: it may have been started anew with less.
+            replication.sendOne(memberId, progress);
         }
     }
 
@@ -286,13 +316,20 @@ final class LeaderRole extends Role {
         return core.log().commitIndex() >= openingIndex;
     }
 
-    /** Whether somebody may have been told to take over. */
-    boolean isTransferring() {
-        return transfer.isUnderWay();
+    boolean isInDoubt() {
+        return transfer.isUnderWay() || quorumSilent;
+    }
+
+    boolean mayYieldTo(long memberId) {
+        Progress progress = replication.progress(memberId);
+        return !transfer.isUnderWay()
+                && progress != null
+                && progress.silentTicks() < DOUBT_TICKS
+                && progress.match() >= commitIndexAtTick;
     }
 
     /** Whether it was begun. */
-    boolean transferLeadership(long toMemberId) {
-        return transfer.begin(toMemberId);
+    boolean transferLeadership(long toMemberId, LeadershipMove reason) {
+        return transfer.begin(toMemberId, reason);
     }
 }

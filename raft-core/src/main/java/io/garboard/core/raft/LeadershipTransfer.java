@@ -18,6 +18,7 @@ final class LeadershipTransfer {
 
     private int ticks;
     private int attempts;
+    private LeadershipMove reason = LeadershipMove.REQUESTED;
 
     LeadershipTransfer(RaftCore core, Replication replication) {
         this.core = core;
@@ -28,12 +29,17 @@ final class LeadershipTransfer {
         return successorId != 0;
     }
 
+    LeadershipMove reason() {
+        return reason;
+    }
+
     /** Whether it was begun. */
-    boolean begin(long toMemberId) {
+    boolean begin(long toMemberId, LeadershipMove why) {
         if (toMemberId == core.id() || !core.membership().isVoter(toMemberId)) {
             return false;
         }
         successorId = toMemberId;
+        reason = why;
         ticks = 0;
         complete();
         return true;
@@ -43,7 +49,7 @@ final class LeadershipTransfer {
     void beginWithNext() {
         List<Long> others = replication.votersByMatch();
         if (!others.isEmpty()) {
-            var unused = begin(others.get(attempts++ % others.size()));
+            var unused = begin(others.get(attempts++ % others.size()), LeadershipMove.APPLY_STALLED);
         }
     }
 

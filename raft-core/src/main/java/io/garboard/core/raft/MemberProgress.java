@@ -5,8 +5,10 @@ package io.garboard.core.raft;
  *
  * @param matchIndex up to where its log is known to equal the leader's
  * @param recentlyActive whether it was heard from since the leader last checked that it has a majority
+ * @param silentTicks since it was last heard from
  */
-public record MemberProgress(long memberId, boolean isLearner, long matchIndex, boolean recentlyActive, State state) {
+public record MemberProgress(
+        long memberId, boolean isLearner, long matchIndex, boolean recentlyActive, long silentTicks, State state) {
 
     /** How the leader brings the member's log up to its own. */
     public enum State {

@@ -52,6 +52,12 @@ public sealed interface Message {
         return false;
     }
 
+    /** Whether it must wait until an earlier change of the sender's term or vote is on disk. */
+    default boolean needsDurableState() {
+        // These promise nothing, and let a member with a slow disk follow a new leader.
+        return !(this instanceof HeartbeatResponse || this instanceof ReadIndexRequest);
+    }
+
     /** Whether the sender's log up to here must be on its disk before this may leave. */
     default boolean needsDurableLog() {
         return false;
@@ -136,7 +142,7 @@ public sealed interface Message {
         }
 
         /** Whether the receiver learns nothing more from {@code earlier}. */
-        boolean includes(AppendResponse earlier) {
+        public boolean includes(AppendResponse earlier) {
             return accepted && earlier.accepted && to == earlier.to && term == earlier.term && index >= earlier.index;
         }
     }

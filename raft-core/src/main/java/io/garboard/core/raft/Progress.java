@@ -40,6 +40,9 @@ final class Progress {
     /** The same for the time before. */
     private boolean activeBefore;
 
+    private long silentTicks;
+    private boolean hasTurn = true;
+
     Progress(long next, int inflightMax, long inflightBytesMax) {
         this.next = next;
         this.inflightMax = inflightMax;
@@ -54,11 +57,19 @@ final class Progress {
         return next;
     }
 
-    boolean isRecentlyActive() {
-        return recentlyActive;
+    long silentTicks() {
+        return silentTicks;
+    }
+
+    /** True once a tick. */
+    boolean takeTurn() {
+        boolean had = hasTurn;
+        hasTurn = false;
+        return had;
     }
 
     void heardFrom() {
+        silentTicks = 0;
         recentlyActive = true;
     }
 
@@ -151,6 +162,8 @@ final class Progress {
 
     /** A member that does nothing with its snapshot for so long gets another one. */
     void tick(int patienceTicks, long logStart) {
+        silentTicks++;
+        hasTurn = true;
         if (isSnapshotDelivered() && ++ticksSinceDelivered >= patienceTicks) {
             probeAfterSnapshot(logStart);
         }

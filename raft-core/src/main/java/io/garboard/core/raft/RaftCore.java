@@ -6,8 +6,10 @@ import io.garboard.core.raft.Message.AppendResponse;
 import io.garboard.core.raft.Message.SnapshotReady;
 import io.garboard.core.raft.Ready.ReadState;
 import io.garboard.core.raft.Ready.SnapshotInstall;
+import java.util.ArrayDeque;
 import java.util.List;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One member's consensus: events in ({@link #step}, {@link #tick}, {@link #propose}, …), a {@link Ready} out. It does no
@@ -20,6 +22,9 @@ import java.util.random.RandomGenerator;
  */
 public final class RaftCore {
 
+    /** Bounds how often faults that come and go can move the leadership. */
+    private static final int REST_ELECTIONS = 30;
+
     private final RaftConfig config;
     private final RandomGenerator random;
     private final RaftLog log;
@@ -31,6 +36,12 @@ public final class RaftCore {
     private boolean takesSnapshot;
     private boolean avoidsLeading;
     private LogPosition missing;
+    private boolean walStalled;
+
+    /** Ticks until this member may again give up the leadership over a disk or a link. */
+    private long restTicks;
+
+    private final ArrayDeque<LeadershipMove> moves = new ArrayDeque<>();
 
     /**
      * Takes up where a member left off; {@link #tick} sets it going.
@@ -60,6 +71,7 @@ public final class RaftCore {
 
     /** One heartbeat interval has passed. */
     public void tick() {
+        restTicks = Math.max(0, restTicks - 1);
         if (!campaignIfAlone()) {
             termState.role().tick();
         }
@@ -108,13 +120,52 @@ public final class RaftCore {
      *
      * @return whether it was begun: not unless this member leads and the other is a voter
      */
-    public boolean transferLeadership(long toMemberId) {
-        return termState.role() instanceof LeaderRole leader && leader.transferLeadership(toMemberId);
+    public boolean transferLeadership(long toMemberId, LeadershipMove reason) {
+        return termState.role() instanceof LeaderRole leader && leader.transferLeadership(toMemberId, reason);
     }
 
-    /** Whether this member leads and may have told another one to take over. */
-    public boolean isTransferringLeadership() {
-        return termState.role() instanceof LeaderRole leader && leader.isTransferring();
+    /** The same, but only to a voter that keeps up, and not if this member has done so lately. */
+    public void yieldLeadership(long toMemberId, LeadershipMove reason) {
+        if (restTicks == 0
+                && termState.role() instanceof LeaderRole leader
+                && leader.mayYieldTo(toMemberId)
+                && leader.transferLeadership(toMemberId, reason)) {
+            restTicks = (long) REST_ELECTIONS * config.electionTicks();
+        }
+    }
+
+    /** Whether this member leads, but another may be elected without waiting for an election timeout. */
+    public boolean isLeadershipInDoubt() {
+        return termState.role() instanceof LeaderRole leader && leader.isInDoubt();
+    }
+
+    /** The next move of the leadership that this member has to report; null if there is none. */
+    public @Nullable LeadershipMove takeMove() {
+        return moves.poll();
+    }
+
+    void moved(LeadershipMove reason) {
+        moves.add(reason);
+    }
+
+    /**
+     * A member's connection closed and a new one was refused. If it led, the pre-vote begins at once. That succeeds only if a
+     * majority has lost the leader too.
+     */
+    public void exited(long memberId) {
+        if (role() != RoleKind.FOLLOWER || leaderId() != memberId) {
+            return;
+        }
+        if (isElectable() && !avoidsLeading) {
+            termState.becomeCandidate(true, LeadershipMove.LEADER_EXITED);
+        } else {
+            termState.becomeFollower(term(), 0);
+        }
+    }
+
+    /** Whether an fsync is taking so long that this member could not record its own candidacy. */
+    public void walStalled(boolean on) {
+        walStalled = on;
     }
 
     /** A snapshot for a follower was delivered, or could not be: the answer to {@link Ready#needSnapshot}. */
@@ -175,6 +226,16 @@ public final class RaftCore {
         }
     }
 
+    /** The disk has a hard state with this commit index. */
+    public void persistedCommit(long index) {
+        log.persistedCommit(index);
+    }
+
+    /** The last entry that is both committed and on this member's disk. */
+    public long durableIndex() {
+        return Math.min(log.commitIndex(), log.persistedIndex());
+    }
+
     /** The state machine has applied everything up to {@code index}. */
     public void applied(long index) {
         log.applied(index);
@@ -201,7 +262,7 @@ public final class RaftCore {
                 || installation.hasUntaken();
     }
 
-    /** Whether there are committed entries on this member's disk that have not been handed out. */
+    /** Whether there are committed entries that have not been handed out. */
     public boolean hasCommitted() {
         return !installation.isUnderWay() && log.hasCommitted();
     }
@@ -350,7 +411,7 @@ public final class RaftCore {
     boolean isElectable() {
         boolean knowsVoters =
                 lacksEntries() ? !isSoleVoter() && !log.hasUnappliedConfig() : !log.hasCommittedUnappliedConfig();
-        return membership.isVoter(id()) && !installation.isUnderWay() && knowsVoters;
+        return membership.isVoter(id()) && !installation.isUnderWay() && !walStalled && knowsVoters;
     }
 
     /**
@@ -367,7 +428,7 @@ public final class RaftCore {
         if (role() == RoleKind.LEADER || !isSoleVoter() || !isElectable()) {
             return false;
         }
-        termState.becomeCandidate(false, false);
+        termState.becomeCandidate(false, LeadershipMove.ELECTION_TIMEOUT);
         return true;
     }
 

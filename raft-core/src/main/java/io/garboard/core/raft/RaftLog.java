@@ -9,7 +9,7 @@ import java.util.List;
 /**
  * The log as the core sees it: what has been written down, followed by what has not.
  *
- * <p>Invariants: {@code applying <= commit <= last}; {@code applying <= persisted <= last}; an entry at or below
+ * <p>Invariants: {@code applying <= commit <= last}; {@code persisted <= last}; an entry at or below
  * {@code commit} never changes.
  */
 final class RaftLog {
@@ -24,6 +24,9 @@ final class RaftLog {
     private long takenForAppend;
 
     private long commitIndex;
+
+    /** The commit index that is on disk. */
+    private long persistedCommitIndex;
     /** Up to here entries have been given out to be applied. */
     private long applyingIndex;
 
@@ -40,6 +43,7 @@ final class RaftLog {
         this.unstableFrom = stable.lastIndex() + 1;
         this.takenForAppend = stable.lastIndex();
         this.commitIndex = Math.max(commitIndex, appliedIndex);
+        this.persistedCommitIndex = this.commitIndex;
         this.applyingIndex = appliedIndex;
         this.appliedIndex = appliedIndex;
         for (long i = appliedIndex + 1; i <= stable.lastIndex(); i++) {
@@ -155,29 +159,44 @@ final class RaftLog {
         unstableFrom = index + 1;
     }
 
-    boolean hasCommitted() {
-        return applyingIndex < Math.min(commitIndex, persistedIndex());
+    void persistedCommit(long index) {
+        persistedCommitIndex = Math.max(persistedCommitIndex, index);
     }
 
-    /** The next committed entries that this member has on disk; each is given out once. */
+    /** Commands need not be on this member's disk. A change of membership must be, with the fact that it is committed. */
+    private long applicableIndex() {
+        for (long config : unappliedConfigs) {
+            if (config > persistedCommitIndex) {
+                return Math.min(commitIndex, config - 1);
+            }
+        }
+        return commitIndex;
+    }
+
+    boolean hasCommitted() {
+        return applyingIndex < commitIndex && applyingIndex < applicableIndex();
+    }
+
+    /** The next entries that may be applied; each is given out once. */
     List<Entry> takeCommitted(long bytesMax) {
-        List<Entry> taken = stable.entries(applyingIndex + 1, Math.min(commitIndex, persistedIndex()), bytesMax);
+        List<Entry> taken = entries(applyingIndex + 1, applicableIndex(), bytesMax);
         applyingIndex = taken.get(taken.size() - 1).index();
         return taken;
     }
 
     /** Entries for a follower: from {@code from} on, as many as fit, possibly none. */
     List<Entry> entriesFrom(long from, long bytesMax) {
-        if (from > lastIndex()) {
-            return List.of();
-        }
+        return from > lastIndex() ? List.of() : entries(from, lastIndex(), bytesMax);
+    }
+
+    List<Entry> entries(long from, long to, long bytesMax) {
         if (from < unstableFrom) {
-            return stable.entries(from, unstableFrom - 1, bytesMax);
+            return stable.entries(from, Math.min(to, unstableFrom - 1), bytesMax);
         }
         int start = (int) (from - unstableFrom);
         int end = start + 1;
         long bytes = unstable.get(start).sizeBytes();
-        while (end < unstable.size() && (bytes += unstable.get(end).sizeBytes()) <= bytesMax) {
+        while (unstableFrom + end <= to && (bytes += unstable.get(end).sizeBytes()) <= bytesMax) {
             end++;
         }
         return List.copyOf(unstable.subList(start, end));

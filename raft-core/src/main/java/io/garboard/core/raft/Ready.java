@@ -18,19 +18,23 @@ import org.jspecify.annotations.Nullable;
  *   <li>apply {@code committed}; answer {@code readStates} once their index is applied.
  * </ol>
  *
+ * <p>A driver may take further ones before steps 2 to 4 are done, if it keeps their order.
+ *
  * @param entries ascending, without gaps; the first may replace an entry of the log, which then ends before it
  * @param hardState null if it is as it was
  * @param mustForce whether entries, term or vote are new, or a change of membership is committed; another commit index alone
  *     need not be forced
+ * @param holdsMessages whether later messages too must wait for this hard state, if they {@link Message#needsDurableState}
  * @param snapshot null if there is none to install
  * @param needSnapshot the members that this leader has no entries for any more, each once
- * @param committed ascending, without gaps, each given out once; all of them on this member's disk
+ * @param committed ascending, without gaps, each given out once; on a majority's disks, but maybe not on this member's
  */
 public record Ready(
         List<Message> messages,
         List<Entry> entries,
         @Nullable HardState hardState,
         boolean mustForce,
+        boolean holdsMessages,
         List<Message> messagesAfterPersist,
         @Nullable SnapshotInstall snapshot,
         List<Long> needSnapshot,
@@ -132,6 +136,7 @@ public record Ready(
                     entries,
                     now.equals(taken) ? null : now,
                     mustForceState || !entries.isEmpty(),
+                    mustForceState,
                     late,
                     snapshot,
                     needSnapshot,

@@ -60,6 +60,7 @@ final class Replication {
                 core.membership().isLearner(memberId),
                 progress.match(),
                 progress.isActive(),
+                progress.silentTicks(),
                 progress.state())));
         return all;
     }
@@ -180,16 +181,31 @@ final class Replication {
         return progress == null ? 0 : progress.match();
     }
 
-    /** Whether a majority was heard from since the last time this was asked. */
-    boolean takeQuorumActivity() {
+    /** The voter with the longest log of those that have been silent for so long; 0 if there is none. */
+    long mostAdvancedSilentVoter(int ticks) {
+        return votersByMatch().stream()
+                .filter(voter -> isSilent(voter, ticks))
+                .findFirst()
+                .orElse(0L);
+    }
+
+    private boolean isSilent(long memberId, int ticks) {
+        Progress progress = others.get(memberId);
+        return progress != null && progress.silentTicks() >= ticks;
+    }
+
+    void forgetActivity() {
+        others.values().forEach(Progress::forgetActivity);
+    }
+
+    /** Whether a majority was heard from within so many ticks. */
+    boolean hasHeardQuorum(int ticks) {
         int active = 0;
         for (Long voter : core.membership().voters()) {
-            Progress progress = others.get(voter);
-            if (progress == null || progress.isRecentlyActive()) {
+            if (!isSilent(voter, ticks)) {
                 active++;
             }
         }
-        others.values().forEach(Progress::forgetActivity);
         return active >= core.membership().quorum();
     }
 }

@@ -5,6 +5,7 @@ import static io.garboard.core.raft.InvariantViolation.check;
 import io.garboard.core.raft.Message.AppendResponse;
 import io.garboard.core.raft.Message.VoteRequest;
 import io.garboard.core.raft.Message.VoteResponse;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The term this member is in, whom it has voted for in it, and its role. Every change of role goes through here (the paper,
@@ -55,6 +56,9 @@ final class TermState {
             term = newTerm;
             votedFor = 0;
         }
+        if (role instanceof LeaderRole leader) {
+            leader.deposed();
+        }
         role = new FollowerRole(core, leaderId);
     }
 
@@ -63,22 +67,22 @@ final class TermState {
      * others and would rarely win.
      */
     void campaign() {
-        becomeCandidate(core.config().preVote() || core.lacksEntries(), false);
+        becomeCandidate(core.config().preVote() || core.lacksEntries(), LeadershipMove.ELECTION_TIMEOUT);
     }
 
     /**
      * Begins an election, or asks whether it could be won.
      *
-     * @param transfer the leader itself asked for it
+     * @param reason null if the leader itself asked for it
      */
-    void becomeCandidate(boolean preVote, boolean transfer) {
+    void becomeCandidate(boolean preVote, @Nullable LeadershipMove reason) {
         if (!preVote) {
             term++;
             votedFor = core.id();
         }
-        CandidateRole candidate = new CandidateRole(core, preVote);
+        CandidateRole candidate = new CandidateRole(core, preVote, reason);
         role = candidate;
-        candidate.begin(transfer);
+        candidate.begin();
     }
 
     void becomeLeader() {

@@ -25,6 +25,11 @@ public interface Member {
     /** Whether a leader is known: streams that ask for one ({@code hasleader}) are refused and ended without it. */
     boolean hasLeader();
 
+    /** Why another member should serve writes and linearizable reads; empty if there is no reason, or no other voter. */
+    default String unavailability() {
+        return "";
+    }
+
     boolean isLearner();
 
     /** What the members have agreed on, {@code "3.7.0"}; empty until the first leader has decided. */

@@ -52,6 +52,7 @@ public enum MemberMetric {
     LEASES_REVOKED(Type.COUNTER, "etcd_debugging_lease_revoked_total", "Leases revoked."),
     LEASES_RENEWED(Type.COUNTER, "etcd_debugging_lease_renewed_total", "Leases renewed."),
     LEASES_EXPIRED(Type.COUNTER, "etcd_debugging_server_lease_expired_total", "Leases expired."),
+    WAL_STALLED(Type.GAUGE, "garboard_wal_stalled", "1 while a WAL fsync takes longer than an election timeout."),
     APPLY_STALLED(Type.GAUGE, "garboard_apply_stalled", "1 while the storage engine takes nothing."),
     ENGINE_REBUILDING(
             Type.GAUGE, "garboard_engine_rebuilding", "1 while the state takes the place of a damaged storage engine."),

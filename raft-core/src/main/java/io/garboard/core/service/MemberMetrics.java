@@ -15,6 +15,11 @@ public interface MemberMetrics {
     /** Promotions of learners that failed on this member as the leader, by etcd's reasons; only those that occurred. */
     Map<String, Long> learnerPromotionsFailed();
 
+    /** Moves of the leadership that this member reported, by reason. The reasons never change. */
+    default Map<String, Long> leadershipMoves() {
+        return Map.of();
+    }
+
     /** By id: true for the members, this one included, and false for those that were removed. */
     default Map<Long, Boolean> knownPeers() {
         return Map.of();

@@ -57,6 +57,11 @@ public record MemberView(
     }
 
     @Override
+    public String unavailability() {
+        return member.unavailability();
+    }
+
+    @Override
     public boolean isLearner() {
         return member.isLearner();
     }

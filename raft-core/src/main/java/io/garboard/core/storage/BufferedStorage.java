@@ -33,6 +33,7 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
     private final EngineCommitLoop commits;
     private final PendingRows pending;
     private volatile long durableIndex;
+    private volatile long walIndex = Long.MAX_VALUE;
     /** Raised when another engine is put in place: what was to be committed to the old one is not any more. */
     private volatile int engineNumber;
 
@@ -79,6 +80,11 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
     /** The last entry whose rows survive a crash of the machine: the log is needed only after it. Any thread. */
     public long durableIndex() {
         return durableIndex;
+    }
+
+    /** Rows of later entries stay pending until the WAL has these too. Any thread. */
+    public void walDurable(long index) {
+        walIndex = index;
     }
 
     /** Whether more should be written now. Apply loop. */
@@ -141,6 +147,14 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
         @Override
         public boolean run() {
             if (pending.failure() != null || forEngine != engineNumber) {
+                return true;
+            }
+            if (frozen.applied.index() > walIndex) {
+                if (!commits.isClosing()) {
+                    return false;
+                }
+                end(new StorageException(
+                        StorageException.Kind.TRANSIENT, "the WAL has not fsynced the last applied entries"));
                 return true;
             }
             WriteBatch rows = batch;

@@ -29,6 +29,9 @@ public final class EngineCommitLoop implements AutoCloseable {
 
     private static final long RETRY_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
+    /** When it is not the engine that a step waits for, but an fsync of the WAL. */
+    private static final long WAL_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
     private final Worker worker;
     private final Worker background;
     private final LongSupplier nanoClock;
@@ -77,7 +80,7 @@ public final class EngineCommitLoop implements AutoCloseable {
     private void run() {
         for (Step step = first(); step != null; step = first()) {
             if (!step.run()) {
-                worker.executeAfter(RETRY_PAUSE_NANOS, this::run);
+                worker.executeAfter(refused ? RETRY_PAUSE_NANOS : WAL_PAUSE_NANOS, this::run);
                 return;
             }
             synchronized (steps) {
@@ -135,6 +138,10 @@ public final class EngineCommitLoop implements AutoCloseable {
     /** Whether the engine has not taken the last batch that it was given. Any thread. */
     boolean isRefused() {
         return refused;
+    }
+
+    boolean isClosing() {
+        return closing;
     }
 
     long nanoTime() {

@@ -220,6 +220,15 @@ final class Segment implements Closeable {
         durable = end;
     }
 
+    /** The fsync alone, for any thread. Nothing may be written until {@link #synced}. */
+    void sync() throws IOException {
+        file.force();
+    }
+
+    void synced() {
+        durable = end;
+    }
+
     /** Reads the entries of one frame back. */
     List<Entry> read(int framePosition) throws IOException {
         ByteBuffer header = read(framePosition, Frame.HEADER_BYTES);

@@ -174,12 +174,21 @@ final class SegmentChain implements Closeable {
 
     /** Forces what has not been forced of a segment. */
     void force(Segment segment) throws IOException {
-        if (!options.force() || segment.durable() == segment.end()) {
-            return;
+        if (options.force() && segment.durable() != segment.end()) {
+            sync(segment);
+            segment.synced();
         }
+    }
+
+    boolean syncs() {
+        return options.force();
+    }
+
+    /** See {@link Segment#sync}. */
+    void sync(Segment segment) throws IOException {
         long begin = System.nanoTime();
         try {
-            segment.force();
+            segment.sync();
         } catch (IOException e) {
             noteFailedForce();
             throw e;

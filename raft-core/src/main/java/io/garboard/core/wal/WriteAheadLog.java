@@ -173,6 +173,32 @@ public final class WriteAheadLog implements LogReader, Closeable {
         failed = false;
     }
 
+    /** An fsync that another thread may run. */
+    @FunctionalInterface
+    public interface Fsync {
+        void run() throws IOException;
+    }
+
+    /** False under {@code --unsafe-no-fsync}. */
+    public boolean syncs() {
+        return segments.syncs();
+    }
+
+    /**
+     * Hands out the fsync of everything appended so far. The log can be read meanwhile, but counts as failed until that has
+     * succeeded and {@link #endFsync} is called.
+     */
+    public Fsync beginFsync() {
+        failed = true;
+        Segment segment = segments.last();
+        return () -> segments.sync(segment);
+    }
+
+    public void endFsync() {
+        segments.last().synced();
+        failed = false;
+    }
+
     private void write(List<Entry> entries, @Nullable HardState state) throws IOException {
         if (!entries.isEmpty() && !image.canTake(entries.get(0).index())) {
             throw new IllegalArgumentException("entry " + entries.get(0) + " after " + image.end());

@@ -38,7 +38,7 @@ class FirstElectionTest {
                 0);
         NodeConfig config = NodeConfig.of(77, 1).withTimes(100, 1000).withFirstElectionAdvanced(advances);
         NodeState state = new NodeState(0, 1, 0);
-        new NodeState.Publisher(config, state, core, log, () -> 0, () -> {}).publish();
+        new NodeState.Publisher(config, state, core, () -> 0, () -> {}).publish();
         FirstElection election = new FirstElection(config, state, core, new Transport() {
             @Override
             public void send(List<Message> messages) {}

@@ -4,6 +4,7 @@ import io.garboard.core.error.EtcdError;
 import io.garboard.core.raft.Entry;
 import io.garboard.core.raft.EntryType;
 import io.garboard.core.raft.HardState;
+import io.garboard.core.raft.LeadershipMove;
 import io.garboard.core.raft.LogReader;
 import io.garboard.core.raft.Membership;
 import io.garboard.core.raft.Message;
@@ -177,7 +178,7 @@ final class ForwardingSimulation {
             propose(any());
         } else if (dice < 955) {
             Life member = any();
-            member.core.transferLeadership(1 + random.nextInt(3));
+            member.core.transferLeadership(1 + random.nextInt(3), LeadershipMove.REQUESTED);
             member.pump();
         } else if (dice < 962) {
             crash(random.nextInt(3));

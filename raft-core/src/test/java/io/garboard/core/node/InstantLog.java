@@ -20,6 +20,7 @@ final class InstantLog implements LogReader {
             Ready ready = core.ready(Long.MAX_VALUE);
             entries.addAll(ready.entries());
             ready.entries().forEach(entry -> core.persisted(entry.index(), entry.term()));
+            core.persistedCommit(core.commitIndex());
             ready.committed().forEach(entry -> core.applied(entry.index()));
             committed.addAll(ready.committed());
         }

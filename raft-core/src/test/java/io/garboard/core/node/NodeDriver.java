@@ -1,5 +1,6 @@
 package io.garboard.core.node;
 
+import io.garboard.core.raft.CoreLog;
 import io.garboard.core.raft.Message;
 import io.garboard.core.wal.WalOptions;
 import io.garboard.core.wal.WriteAheadLog;
@@ -35,6 +36,10 @@ public final class NodeDriver {
     /** What is on disk, written or forced. */
     public WriteAheadLog log() {
         return node.log();
+    }
+
+    public CoreLog coreLog() {
+        return new CoreLog(node.raftLoop().core());
     }
 
     public void receive(Message message) {

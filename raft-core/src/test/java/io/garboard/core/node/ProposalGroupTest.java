@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 class ProposalGroupTest {
@@ -81,7 +82,7 @@ class ProposalGroupTest {
         TextProposal lost = add(5, 2, 0);
         TextProposal two = add(6, 2, 0);
         assertThat(groups.committed(EntryType.NORMAL, 6, 2)).containsExactly(two);
-        assertThat(lost.error()).isEqualTo(EtcdError.LEADER_CHANGED);
+        assertThat(Objects.requireNonNull(groups.nextDropped(0, 2)).proposals()).containsExactly(lost);
     }
 
     @Test
@@ -91,7 +92,7 @@ class ProposalGroupTest {
         groups.termCommitted(2);
         assertThat(lost.outcome).isNotDone();
         groups.termCommitted(3);
-        assertThat(lost.error()).isEqualTo(EtcdError.LEADER_CHANGED);
+        assertThat(Objects.requireNonNull(groups.nextDropped(0, 2)).proposals()).containsExactly(lost);
         assertThat(groups.committed(EntryType.NORMAL, 6, 3)).containsExactly(kept);
     }
 
@@ -122,6 +123,15 @@ class ProposalGroupTest {
         assertThat(groups.committed(EntryType.NORMAL, 5, 2)).containsExactly(command);
         assertThat(change.outcome).isNotDone();
         assertThat(groups.committed(EntryType.CONFIG, 4, 2)).containsExactly(change);
+    }
+
+    @Test
+    void aGroupThatMayBeInASnapshotIsNeverRepeated() {
+        TextProposal unknown = add(5, 2, 0);
+        groups.unknownUpTo(5);
+        groups.termCommitted(3);
+        assertThat(unknown.error()).isEqualTo(EtcdError.LEADER_CHANGED);
+        assertThat(groups.nextDropped(1, 3)).isNull();
     }
 
     @Test

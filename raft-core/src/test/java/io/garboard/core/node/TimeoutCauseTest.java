@@ -29,7 +29,7 @@ class TimeoutCauseTest {
     private final NodeState state = new NodeState(0, 1, 0);
     private long nowNanos;
     private final NodeState.Publisher publisher =
-            new NodeState.Publisher(CONFIG, state, core, log, () -> nowNanos, () -> {});
+            new NodeState.Publisher(CONFIG, state, core, () -> nowNanos, () -> {});
     private final TimeoutCause cause = new TimeoutCause(CONFIG, state, new Transport() {
         @Override
         public void send(List<Message> messages) {}

@@ -94,7 +94,7 @@ final class CoreDriver {
     }
 
     boolean transferLeadership(long toMemberId) {
-        boolean begun = core.transferLeadership(toMemberId);
+        boolean begun = core.transferLeadership(toMemberId, LeadershipMove.REQUESTED);
         pump();
         return begun;
     }
@@ -177,6 +177,7 @@ final class CoreDriver {
             log.append(ready.entries());
             if (ready.hardState() != null) {
                 log.setHardState(ready.hardState());
+                core.persistedCommit(ready.hardState().commitIndex());
             }
             if (!ready.entries().isEmpty()) {
                 Entry last = ready.entries().get(ready.entries().size() - 1);

@@ -186,11 +186,18 @@ class ReplicationTest {
     }
 
     @Test
-    void aFollowerAppliesOnlyWhatItsOwnDiskHas() {
+    void commandsAreAppliedAheadOfTheDiskButAChangeOfMembershipIsNot() {
         RaftCore core = follower().core();
-        core.step(new AppendRequest(2, 1, 1, 0, 0, List.of(entry(1, 1)), 1));
-        assertThat(core.commitIndex()).isEqualTo(1);
+        Entry change = new Entry(2, 1, EntryType.CONFIG, new byte[1]);
+        core.step(new AppendRequest(2, 1, 1, 0, 0, List.of(entry(1, 1), change), 2));
+        assertThat(core.ready(Long.MAX_VALUE).committed())
+                .extracting(Entry::index)
+                .containsExactly(1L);
+        assertThat(core.durableIndex()).isZero();
+        core.persisted(2, 1);
         assertThat(core.hasCommitted()).isFalse();
+        core.persistedCommit(2);
+        assertThat(core.ready(Long.MAX_VALUE).committed()).containsExactly(change);
     }
 
     @Test

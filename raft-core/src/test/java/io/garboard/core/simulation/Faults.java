@@ -37,6 +37,8 @@ final class Faults {
             often(2, this::split);
             often(2, this::cutOneWay);
             often(2, this::worsenNetwork);
+            often(2, this::cutLink);
+            often(1, this::refuseConnections);
         }
         if (setting.diskFaults()) {
             often(1, this::failDisk);
@@ -45,8 +47,8 @@ final class Faults {
             often(8, this::rot);
             often(2, this::rotEngine);
             often(1, this::refuseBatches);
-            often(2, this::slowDisk);
         }
+        often(3, this::slowDisk);
         often(2, this::pause);
         often(3, simulation::moveLeadership);
         if (setting.membershipChanges()) {
@@ -113,8 +115,10 @@ final class Faults {
 
     private void mendLater() {
         simulation.schedule.after(span(), () -> {
-            note(0, "links are mended");
-            simulation.network.mend();
+            if (simulation.faultsGoOn()) {
+                note(0, "links are mended");
+                simulation.network.mend();
+            }
         });
     }
 
@@ -129,6 +133,29 @@ final class Faults {
         boolean in = random.nextBoolean();
         note(lonely, in ? "hears nobody" : "is not heard");
         cutBetween(List.of(lonely), in, !in);
+    }
+
+    private void cutLink() {
+        long one = anyButOftenTheLeader().id;
+        long other = any().id;
+        note(one, "is cut off from m" + Long.toHexString(other));
+        simulation.network.cut(one, other);
+        simulation.network.cut(other, one);
+        mendLater();
+    }
+
+    /** A firewall makes the leader look dead to some of the others. */
+    private void refuseConnections() {
+        long leader = simulation.leader(random);
+        note(leader, "refuses connections");
+        for (long id : simulation.memberIds()) {
+            MemberLife life = simulation.lifeOf(id);
+            if (life != null && id != leader && random.nextBoolean()) {
+                simulation.network.cut(id, leader);
+                life.refusedBy(leader);
+            }
+        }
+        mendLater();
     }
 
     private void split() {
@@ -182,11 +209,23 @@ final class Faults {
     }
 
     private void slowDisk() {
-        SimulatedMember member = any();
-        long nanos = random.nextLong(400 * MILLI);
+        SimulatedMember member = anyButOftenTheLeader();
+        long nanos = random.nextLong(random.nextInt(4) == 0 ? 4 * SECOND : 400 * MILLI);
+        if (setting.crashes() && random.nextBoolean()) {
+            // What it has sent or applied ahead of its disk is lost.
+            simulation.schedule.after(span(), () -> {
+                if (simulation.faultsGoOn()) {
+                    crash(member, true);
+                }
+            });
+        }
         note(member.id, "forces take " + nanos / MILLI + " ms");
         member.disk.setForceNanos(nanos);
-        simulation.schedule.after(span(), () -> member.disk.setForceNanos(100_000));
+        simulation.schedule.after(span(), () -> {
+            if (simulation.faultsGoOn()) {
+                member.disk.setForceNanos(100_000);
+            }
+        });
     }
 
     private void failDisk() {

@@ -89,6 +89,11 @@ final class History {
     /** All is quiet: resolves what is unknown by what was seen, and looks for an order of the rest. */
     void check() {
         groups.forEach((group, operations) -> {
+            operations.stream()
+                    .filter(Operation::isWrite)
+                    .map(operation -> operation.key)
+                    .distinct()
+                    .forEach(this::checkWrittenOnce);
             List<Operation> resolved = resolve(operations);
             if (!Linearizability.holds(resolved)) {
                 StringBuilder text = new StringBuilder("not linearizable: group " + group);
@@ -96,6 +101,13 @@ final class History {
                 throw new Violation(text.toString());
             }
         });
+    }
+
+    private void checkWrittenOnce(String key) {
+        Set<String> values = new HashSet<>();
+        for (Truth.Change change : truth.changesOf(key).values()) {
+            require(change.value() == null || values.add(change.value()), () -> "applied twice: " + change);
+        }
     }
 
     /**

@@ -4,6 +4,7 @@ import static io.garboard.core.simulation.Violation.require;
 
 import io.garboard.core.node.NodeStatus;
 import io.garboard.core.raft.Entry;
+import io.garboard.core.raft.LogReader;
 import io.garboard.core.raft.Message;
 import io.garboard.core.raft.RoleKind;
 import io.garboard.core.wal.WriteAheadLog;
@@ -81,7 +82,7 @@ final class Invariants {
     }
 
     /** Election safety and leader completeness, whenever a member leads a term. */
-    void leads(long memberId, NodeStatus status, WriteAheadLog log) {
+    void leads(long memberId, NodeStatus status, LogReader log) {
         if (status.role() != RoleKind.LEADER) {
             return;
         }

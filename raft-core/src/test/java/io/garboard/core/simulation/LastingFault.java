@@ -2,7 +2,10 @@ package io.garboard.core.simulation;
 
 import static io.garboard.core.simulation.Violation.require;
 
+import io.garboard.core.raft.LeadershipMove;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.SplittableRandom;
 
 /**
@@ -22,15 +25,29 @@ final class LastingFault {
     private final SplittableRandom random;
     private final SimulatedMember sick;
 
+    /** The other end of a broken link. */
+    private final long other;
+
+    private final long healthy;
+    private int movesMax = 1;
+
     private LastingFault(Simulation simulation, SplittableRandom random) {
         this.simulation = simulation;
         this.random = random;
         this.sick = simulation.member(random.nextBoolean() ? simulation.leader(random) : simulation.anyMember(random));
+        List<Long> rest = new ArrayList<>(simulation.voters());
+        rest.remove(Long.valueOf(sick.id));
+        this.other = rest.remove(random.nextInt(rest.size()));
+        this.healthy = rest.get(random.nextInt(rest.size()));
     }
 
     /** Breaks something, watches clients for a while, and leaves the mending to others. */
     static void live(Simulation simulation, SplittableRandom random) {
         LastingFault fault = new LastingFault(simulation, random);
+        RenewedLease lease = new RenewedLease(simulation, fault.healthy);
+        lease.start();
+        simulation.runFor(SECOND / 2);
+        long movesBefore = fault.moves();
         String kind = fault.begin();
         simulation.trace.add(fault.sick.id, "FAULT", "for good: " + kind);
         simulation.runFor(GRACE_NANOS);
@@ -40,13 +57,25 @@ final class LastingFault {
                 goesOn,
                 "no write was answered in " + WATCHED_NANOS / SECOND + " s while one thing was broken: "
                         + fault.sick.name() + " " + kind);
+        lease.stop();
+        require(
+                fault.moves() - movesBefore <= fault.movesMax,
+                "the leadership flaps: " + fault.sick.name() + " " + kind);
         simulation.lastingFaults++;
+    }
+
+    private long moves() {
+        return simulation.memberIds().stream()
+                .map(simulation::lifeOf)
+                .filter(Objects::nonNull)
+                .mapToLong(life -> life.moves(LeadershipMove.SLOW_DISK) + life.moves(LeadershipMove.BROKEN_LINK))
+                .sum();
     }
 
     private String begin() {
         List<Long> others =
                 simulation.memberIds().stream().filter(id -> id != sick.id).toList();
-        switch (random.nextInt(9)) {
+        switch (random.nextInt(13)) {
             case 0 -> {
                 sick.off = true;
                 simulation.died(sick, true, "the machine stops");
@@ -80,8 +109,21 @@ final class LastingFault {
                 others.forEach(other -> simulation.network.cut(other, sick.id));
                 return "hears nobody";
             }
+            case 8 -> {
+                sick.disk.setForceNanos(GRACE_NANOS + WATCHED_NANOS);
+                return "its fsync hangs";
+            }
+            case 9 -> {
+                movesMax = 0;
+                simulation.memberIds().forEach(id -> simulation.member(id).disk.setForceNanos(300_000_000));
+                return "has a slow disk, as all others do";
+            }
+            case 10, 11 -> {
+                simulation.network.cut(sick.id, other);
+                simulation.network.cut(other, sick.id);
+                return "is cut off from m" + Long.toHexString(other);
+            }
             default -> {
-                long other = others.get(random.nextInt(others.size()));
                 simulation.network.cut(sick.id, other);
                 return "is not heard by m" + Long.toHexString(other);
             }

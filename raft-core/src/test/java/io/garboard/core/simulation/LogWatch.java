@@ -2,8 +2,8 @@ package io.garboard.core.simulation;
 
 import io.garboard.core.node.NodeStatus;
 import io.garboard.core.raft.Entry;
+import io.garboard.core.raft.LogReader;
 import io.garboard.core.raft.RoleKind;
-import io.garboard.core.wal.WriteAheadLog;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -23,7 +23,7 @@ final class LogWatch {
     private long leaderTerm;
     private long leaderCommit;
 
-    LogWatch(long memberId, Invariants invariants, Truth truth, WriteAheadLog log) {
+    LogWatch(long memberId, Invariants invariants, Truth truth, LogReader log) {
         this.memberId = memberId;
         this.invariants = invariants;
         this.truth = truth;
@@ -32,7 +32,7 @@ final class LogWatch {
     }
 
     /** Looks at what has changed. */
-    void look(WriteAheadLog log, long commitIndex, long term) {
+    void look(LogReader log, long commitIndex, long term) {
         if (log.firstIndex() - 1 > base + terms.size()) {
             // A snapshot took the place of everything.
             terms.clear();
@@ -60,7 +60,7 @@ final class LogWatch {
     }
 
     /** A leader commits nothing by counting but entries of its own term, and what is before them (section 5.4.2). */
-    void lookAtLeader(WriteAheadLog log, NodeStatus status) {
+    void lookAtLeader(LogReader log, NodeStatus status) {
         if (status.role() != RoleKind.LEADER) {
             leaderTerm = 0;
             return;

@@ -17,6 +17,7 @@ import io.garboard.core.node.NodeStatus;
 import io.garboard.core.node.RaftNode;
 import io.garboard.core.node.StateMachine;
 import io.garboard.core.peer.PeerHandler;
+import io.garboard.core.raft.LeadershipMove;
 import io.garboard.core.raft.Message;
 import io.garboard.core.wal.WalOptions;
 import io.garboard.spi.storage.StorageException;
@@ -149,9 +150,19 @@ final class MemberLife implements SimulatedThreads.Planner {
     }
 
     void end() {
+        simulation.countMoves(this);
         ended = true;
         simulation.schedule.drop(this);
         simulation.ended(this);
+    }
+
+    long moves(LeadershipMove reason) {
+        return node == null ? 0 : node.node().moves(reason);
+    }
+
+    /** This member finds another's port closed, rightly or not. */
+    void refusedBy(long memberId) {
+        after(member.random.nextLong(50_000_000), "refused", () -> node().node().exited(memberId));
     }
 
     boolean hasEnded() {
@@ -188,6 +199,14 @@ final class MemberLife implements SimulatedThreads.Planner {
         if (local == null && what.equals("wal-files")) {
             // A log that refuses to open waits for these.
             task.run();
+            return;
+        }
+        if (what.equals("wal-fsync")) {
+            plan(simulation.schedule.nowNanos() + member.disk.drawForceNanos(), what, () -> {
+                task.run();
+                // That time has passed, and not on the raft loop.
+                member.disk.takeSpentNanos();
+            });
             return;
         }
         // An engine is not built at once: others go on meanwhile, and so does what comes in.
@@ -274,9 +293,9 @@ final class MemberLife implements SimulatedThreads.Planner {
 
     private void look() {
         NodeStatus status = node().node().status();
-        notNull(logWatch).look(node().log(), status.commitIndex(), status.term());
-        notNull(logWatch).lookAtLeader(node().log(), status);
-        simulation.invariants.leads(member.id, status, node().log());
+        notNull(logWatch).look(node().coreLog(), status.commitIndex(), status.term());
+        notNull(logWatch).lookAtLeader(node().coreLog(), status);
+        simulation.invariants.leads(member.id, status, node().coreLog());
     }
 
     private void planApply(long delayNanos) {

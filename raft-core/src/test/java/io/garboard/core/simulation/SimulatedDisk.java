@@ -106,6 +106,11 @@ final class SimulatedDisk implements Disk {
         return spent;
     }
 
+    /** How long an fsync on another thread takes: now and then much longer than usual. */
+    long drawForceNanos() {
+        return forceNanos + random.nextLong(random.nextInt(20) == 0 ? 40_000_000 : forceNanos / 10 + 1);
+    }
+
     long spentNanos() {
         return spentNanos;
     }

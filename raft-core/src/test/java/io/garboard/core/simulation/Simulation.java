@@ -5,6 +5,7 @@ import static io.garboard.core.simulation.Violation.require;
 
 import com.google.protobuf.ByteString;
 import io.garboard.core.membership.ClusterMember;
+import io.garboard.core.raft.LeadershipMove;
 import io.garboard.core.raft.Message;
 import io.garboard.core.wal.WalCorruptException;
 import io.garboard.etcd.rpc.Member;
@@ -14,8 +15,10 @@ import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
@@ -62,6 +65,7 @@ final class Simulation {
     private boolean faulty = true;
     private boolean ending;
     private double fastestClock = 1;
+    final Map<LeadershipMove, Long> moves = new EnumMap<>(LeadershipMove.class);
     int starts;
     int lostDisks;
     int storedIndexes;
@@ -183,6 +187,10 @@ final class Simulation {
         endFaults();
         awaitQuiet();
         checkAll();
+        members.values().stream()
+                .map(member -> member.life)
+                .filter(Objects::nonNull)
+                .forEach(this::countMoves);
         if (setting.quorumLost()) {
             goOnWithOne();
         }
@@ -248,9 +256,7 @@ final class Simulation {
             faulty = false;
             faults.end();
             runUntil(() -> isWhole() && operator.isSettled(), SETTLED_WITHIN);
-            long voters = operator.members().stream()
-                    .filter(member -> !member.getIsLearner())
-                    .count();
+            long voters = voters().size();
             // Without pre-votes, whoever is not heard disturbs every election.
             if (isWhole() && operator.isSettled() && voters >= 3 && memberSettings.preVote()) {
                 LastingFault.live(this, random.split());
@@ -370,6 +376,11 @@ final class Simulation {
     void died(SimulatedMember member, boolean machine, String how) {
         trace.add(member.id, "FAULT", how);
         member.die(machine);
+        for (SimulatedMember other : members.values()) {
+            if (!machine && other.life != null && !network.isCut(member.id, other.id)) {
+                other.life.refusedBy(member.id);
+            }
+        }
         schedule.after(
                 20_000_000 + random.nextLong(random.nextInt(3) == 0 ? 2 * SECOND : SECOND / 3), () -> start(member));
     }
@@ -382,6 +393,19 @@ final class Simulation {
                     member.name() + " halts: " + reason, cause == null ? new IllegalStateException() : cause);
         }
         died(member, false, "halts: " + reason);
+    }
+
+    void countMoves(MemberLife life) {
+        for (LeadershipMove reason : LeadershipMove.values()) {
+            moves.merge(reason, life.moves(reason), Long::sum);
+        }
+    }
+
+    List<Long> voters() {
+        return operator.members().stream()
+                .filter(member -> !member.getIsLearner())
+                .map(Member::getID)
+                .toList();
     }
 
     void ended(MemberLife life) {

@@ -1,5 +1,7 @@
 package io.garboard.core.simulation;
 
+import io.garboard.core.raft.LeadershipMove;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -17,6 +19,10 @@ final class Tally {
         add("snapshots cut off", snapshots.cutOff);
         add("snapshots whose sender or receiver died", snapshots.died);
         add("snapshots resumed", snapshots.resumed);
+        for (LeadershipMove reason :
+                List.of(LeadershipMove.SLOW_DISK, LeadershipMove.BROKEN_LINK, LeadershipMove.LEADER_EXITED)) {
+            add("runs with a move for " + reason.label(), simulation.moves.getOrDefault(reason, 0L) > 0 ? 1 : 0);
+        }
         add("lost disks", simulation.lostDisks);
         add("quorums lost", simulation.quorumsLost);
         add("lasting faults", simulation.lastingFaults);

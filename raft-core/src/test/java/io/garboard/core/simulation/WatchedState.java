@@ -61,6 +61,11 @@ final class WatchedState implements StateMachine {
     }
 
     @Override
+    public void walDurable(long index) {
+        state.walDurable(index);
+    }
+
+    @Override
     public long durableIndex() {
         return state.durableIndex();
     }

@@ -1,0 +1,69 @@
+package io.garboard.core.node;
+
+import io.garboard.core.error.EtcdError;
+import io.garboard.core.raft.RaftCore;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Decides whether clients are better off with another member. Confined to the raft loop. */
+final class Availability {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Availability.class);
+
+    private final int electionTicks;
+    private final NodeState state;
+    private final RaftCore core;
+    private final WalWriter wal;
+    private long leaderlessTicks;
+
+    Availability(NodeConfig config, NodeState state, RaftCore core, WalWriter wal) {
+        this.electionTicks = config.electionTicks();
+        this.state = state;
+        this.core = core;
+        this.wal = wal;
+    }
+
+    void tick() {
+        leaderlessTicks++;
+    }
+
+    void update() {
+        if (core.leaderId() != 0) {
+            leaderlessTicks = 0;
+        }
+        boolean stalled = wal.fsyncTicks() >= electionTicks;
+        if (stalled != state.walStalled) {
+            state.walStalled = stalled;
+            core.walStalled(stalled);
+            if (stalled) {
+                LOG.warn(
+                        "a WAL fsync has not returned for an election timeout, check the disk; clients are sent to other members");
+            } else {
+                LOG.info("the stalled WAL fsync has returned");
+            }
+        }
+        String reason = reason();
+        if (!reason.equals(state.unavailability)) {
+            state.unavailability = reason;
+        }
+    }
+
+    private String reason() {
+        if (core.membership().voters().size() == 1) {
+            return "";
+        } else if (state.walStalled) {
+            return "WAL fsync is stalled";
+        } else if (state.applyStalled) {
+            return EtcdError.TIMEOUT_APPLY_TOO_SLOW.text();
+        }
+        return leaderlessTicks >= electionTicks ? EtcdError.NO_LEADER.text() : "";
+    }
+
+    /**
+     * Whether a follower should stop answering heartbeats, so that its leader neither counts on it nor resends entries. This comes
+     * late enough for the requests that it had accepted to finish.
+     */
+    boolean withdraws() {
+        return wal.fsyncTicks() >= 3L * electionTicks;
+    }
+}

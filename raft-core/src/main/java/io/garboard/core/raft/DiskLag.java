@@ -1,0 +1,47 @@
+package io.garboard.core.raft;
+
+/**
+ * Compares the leader's disk with the others'. It follows one entry at a time, and counts the ticks for which the leader's fsync
+ * takes more than twice as long as the commit without it. Equally slow disks never differ by that much: an entry waits for at
+ * most one fsync before its own.
+ */
+final class DiskLag {
+
+    private final RaftLog log;
+
+    private long index;
+    private int age;
+
+    /** 0 until the entry is committed. */
+    private int committedAtAge;
+
+    private boolean lagged;
+    private int laggingTicks;
+
+    DiskLag(RaftLog log) {
+        this.log = log;
+    }
+
+    /** Returns for how many ticks the disk has lagged since it last kept up. */
+    int tick() {
+        if (log.persistedIndex() >= index) {
+            if (!lagged) {
+                laggingTicks = 0;
+            }
+            index = log.lastIndex();
+            age = 0;
+            committedAtAge = 0;
+            lagged = false;
+            return laggingTicks;
+        }
+        age++;
+        if (committedAtAge == 0 && log.commitIndex() >= index) {
+            committedAtAge = age;
+        }
+        if (committedAtAge > 0 && age >= 2 * committedAtAge) {
+            lagged = true;
+            laggingTicks++;
+        }
+        return laggingTicks;
+    }
+}
