@@ -83,6 +83,11 @@ public final class ActiveCalls {
         return !stopping && !member.hasLeader() && requiresLeader(client);
     }
 
+    /** Whether this member cannot serve, and the client is etcd's Go client, which alone sends its version. */
+    boolean suggestsFailover(Exchange.Transport<?> client) {
+        return !member.unavailability().isEmpty() && client.header(CLIENT_API_VERSION) != null;
+    }
+
     boolean isStopping() {
         return stopping;
     }

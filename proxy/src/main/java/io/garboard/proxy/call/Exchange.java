@@ -208,6 +208,10 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> imp
         return true;
     }
 
+    protected final boolean suggestsFailover() {
+        return opening.calls().suggestsFailover(transport);
+    }
+
     protected final void countCall() {
         startedNanos = opening.counts().callStarted();
         counted = true;

@@ -41,6 +41,10 @@ public final class UnaryExchange<I extends MessageLite, O extends MessageLite> e
             return;
         }
         count(sizeBytes);
+        if (suggestsFailover() && EndpointFailover.covers(method, message)) {
+            later(EndpointFailover.PAUSE_MILLIS, () -> end(EndpointFailover.TRY_ANOTHER));
+            return;
+        }
         this.request = message;
         counted = true;
         calls().unaryBegins();

@@ -82,7 +82,7 @@ public final class HttpEndpoints {
                         ctx, scrape.get(), text -> HttpResponse.of(HttpStatus.OK, PROMETHEUS, HttpData.wrap(text))));
         services.put("/health", new HealthService(member, probe, healthMetrics));
         HealthCheck serializable = new HealthCheck("serializable_read", () -> probe.read(true));
-        HealthCheck linearizable = new HealthCheck("linearizable_read", () -> probe.read(false));
+        HealthCheck linearizable = new HealthCheck("linearizable_read", this::linearizableRead);
         addChecks(services, "livez", List.of(serializable));
         List<HealthCheck> ready = new ArrayList<>(List.of(
                 new HealthCheck("data_corruption", this::noCorruption),
@@ -110,6 +110,11 @@ public final class HttpEndpoints {
         return method == HttpMethod.GET
                 ? VersionAnswer.of(versions, member.clusterVersion())
                 : HttpAnswers.methodNotAllowed(HttpMethod.GET);
+    }
+
+    private CompletableFuture<String> linearizableRead() {
+        String reason = member.unavailability();
+        return reason.isEmpty() ? probe.read(false) : CompletableFuture.completedFuture(reason);
     }
 
     private CompletableFuture<String> noCorruption() {

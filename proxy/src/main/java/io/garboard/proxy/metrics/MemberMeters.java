@@ -48,6 +48,13 @@ public final class MemberMeters {
                 .description("1 for each raised alarm.")
                 .register(registry);
         bindIdentity(member, versions);
+        for (String reason : metrics.leadershipMoves().keySet()) {
+            FunctionCounter.builder("garboard_leadership_moves_total", metrics, m -> m.leadershipMoves()
+                            .getOrDefault(reason, 0L))
+                    .tag("reason", reason)
+                    .description("Times this member gave up or took the leadership.")
+                    .register(registry);
+        }
         for (MemberMetric metric : MemberMetric.values()) {
             if (metrics.counts(metric)) {
                 bind(metric);
