@@ -19,6 +19,8 @@ import io.garboard.etcd.wire.RangeResponse;
 import io.garboard.etcd.wire.TxnResponse;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * The upstream's KV service below encryption. What is written where values are, were or will be encrypted goes in one
@@ -56,16 +58,23 @@ final class GuardedKv implements KvService {
         return configured.match(key) || now.prefixes().match(key);
     }
 
-    private boolean concerns(SharedState now, TxnRequest txn) {
-        return concerns(now, txn.getSuccessList()) || concerns(now, txn.getFailureList());
+    /** Whether the key is configured to be encrypted, and is not yet. */
+    private boolean isPending(SharedState now, ByteString key) {
+        return configured.match(key)
+                && now.state().getSecretPrefixesList().stream().noneMatch(key::startsWith);
     }
 
-    private boolean concerns(SharedState now, List<RequestOp> operations) {
-        return operations.stream().anyMatch(operation -> switch (operation.getRequestCase()) {
-            case REQUEST_PUT -> concerns(now, operation.getRequestPut().getKey());
-            case REQUEST_TXN -> concerns(now, operation.getRequestTxn());
+    private static boolean puts(TxnRequest txn, Predicate<ByteString> keys) {
+        return Stream.concat(txn.getSuccessList().stream(), txn.getFailureList().stream())
+                .anyMatch(operation -> puts(operation, keys));
+    }
+
+    private static boolean puts(RequestOp operation, Predicate<ByteString> keys) {
+        return switch (operation.getRequestCase()) {
+            case REQUEST_PUT -> keys.test(operation.getRequestPut().getKey());
+            case REQUEST_TXN -> puts(operation.getRequestTxn(), keys);
             default -> false;
-        });
+        };
     }
 
     @Override
@@ -103,7 +112,7 @@ final class GuardedKv implements KvService {
         if (!isCurrent(callback)) {
             return;
         }
-        if (!concerns(now, request)) {
+        if (!puts(request, key -> concerns(now, key))) {
             upstream.txn(context, request, callback);
         } else if (!now.rules().allow(request)) {
             callback.fail(EtcdError.ENCRYPTION_CHANGED);
@@ -129,16 +138,22 @@ final class GuardedKv implements KvService {
         if (!shared.isUsable(callback)) {
             return;
         }
+        // A premature write still sends the comparison: encryption may have started since the last refresh.
+        boolean isPremature = !encryption.isRollingOut() && puts(operation, key -> isPending(now, key));
         TxnRequest guarded = TxnRequest.newBuilder()
                 .addCompare(now.isCurrent())
-                .addSuccess(operation)
+                .addAllSuccess(isPremature ? List.of() : List.of(operation))
                 .addFailure(SharedState.READ)
                 .build();
         upstream.txn(context, guarded, callback.<TxnResponse>then(response -> {
-            if (response.getSucceeded()) {
-                callback.succeed(answer.apply(response));
-            } else {
+            if (!response.getSucceeded()) {
                 shared.outdated(response, callback);
+            } else if (isPremature) {
+                callback.fail(
+                        EtcdError.KEYS_UNAVAILABLE,
+                        "garboard: the value cannot be encrypted: encryption has not started yet; see the proxy's log");
+            } else {
+                callback.succeed(answer.apply(response));
             }
         }));
     }

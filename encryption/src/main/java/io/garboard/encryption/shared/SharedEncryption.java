@@ -30,6 +30,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -55,6 +56,10 @@ public final class SharedEncryption implements EncryptionService, AutoCloseable 
 
     private static final Logger LOG = LoggerFactory.getLogger(SharedEncryption.class);
     private static final long INTERVAL_MILLIS = 500;
+
+    /** Time to settle among the proxies, and as much again for the key service. */
+    private static final long START_NANOS = TimeUnit.SECONDS.toNanos(2 * ProxyRegister.TTL_SECONDS);
+
     private final Member upstream;
     private final ProxyRegister register;
     private final UpstreamRows rows;
@@ -69,6 +74,7 @@ public final class SharedEncryption implements EncryptionService, AutoCloseable 
     private volatile boolean leads;
     private volatile long registeredNanos;
     private volatile boolean isInUse;
+    private volatile boolean isRollingOut;
     /** Of the upstream when the other proxies were asked last. */
     private volatile long askedRevision;
     /** The state that all of them had seen then. */
@@ -106,6 +112,53 @@ public final class SharedEncryption implements EncryptionService, AutoCloseable 
     public void join() throws IOException {
         meetOthers();
         thread.start();
+    }
+
+    /**
+     * Waits until writes under the configured prefixes are accepted. The wait is bounded, so that other keys are served
+     * while the key service is down or the upstream has an alarm.
+     */
+    public void awaitWritable() throws InterruptedException {
+        long began = nanoClock.getAsLong();
+        if (hasPendingPrefixes()) {
+            LOG.info("waiting for other proxies to register before encryption starts");
+        }
+        while (hasPendingPrefixes() && !isRollingOut && shared.error().isEmpty()) {
+            if (nanoClock.getAsLong() - began > START_NANOS) {
+                LOG.warn("encryption has not started; writes under the configured prefixes fail until it does");
+                return;
+            }
+            TimeUnit.MILLISECONDS.sleep(INTERVAL_MILLIS / 10);
+        }
+    }
+
+    private boolean hasPendingPrefixes() {
+        return !state().getSecretPrefixesList().containsAll(ownAnswer().getPrefixesList());
+    }
+
+    /**
+     * Whether encryption has had to wait for a proxy with another configuration. Writes then pass in clear until it starts:
+     * to reject them would make a rolling restart an outage.
+     */
+    boolean isRollingOut() {
+        return isRollingOut;
+    }
+
+    private void detectRollout(Register all) {
+        if (!hasPendingPrefixes()) {
+            isRollingOut = false;
+        } else if (!isRollingOut && all.proxies().stream().anyMatch(this::isConfiguredOtherwise)) {
+            LOG.warn("new prefixes are stored in clear until all proxies have the same encryption configuration");
+            isRollingOut = true;
+        }
+    }
+
+    private boolean isConfiguredOtherwise(Registered proxy) {
+        PeerEncryptionResponse own = ownAnswer();
+        PeerEncryptionResponse other = proxy.presence().getEncryption();
+        return !proxy.self()
+                && (!Set.copyOf(other.getPrefixesList()).equals(Set.copyOf(own.getPrefixesList()))
+                        || other.getPassKubernetes() != own.getPassKubernetes());
     }
 
     private void run() {
@@ -159,6 +212,7 @@ public final class SharedEncryption implements EncryptionService, AutoCloseable 
         register.verify(all);
         isInUse = configured || !all.proxies().isEmpty() || all.encryption().modRevision() > 0;
         recovery.reconcile(known, all, ownAnswer().getPrefixesList());
+        detectRollout(all);
         registeredNanos = before;
         // Those that come meanwhile wait for the next time: it may have taken too long already.
         List<Runnable> ready = new ArrayList<>();

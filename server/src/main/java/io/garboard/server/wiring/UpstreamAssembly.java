@@ -84,6 +84,7 @@ public final class UpstreamAssembly implements ProxyProcess.Assembly {
                     null,
                     null);
             shared.join();
+            shared.awaitWritable();
             proxy.start();
             return new RunningProxy(proxy, parts);
         } catch (IOException e) {

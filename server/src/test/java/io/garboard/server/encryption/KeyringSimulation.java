@@ -81,9 +81,7 @@ final class KeyringSimulation {
 
     /** Returns false if the run ended before the step of the crash. */
     boolean run() throws Exception {
-        for (int i = 0; i < 3; i++) {
-            write(upstream.member, PREFIX + i);
-        }
+        writeInitialValues();
         runUntil(
                 state -> state.getSecretPrefixesCount() == 1
                         && state.getReencryption().getComplete(),
@@ -97,8 +95,15 @@ final class KeyringSimulation {
 
     void runAnnouncedOnly() throws Exception {
         roundsToDamage = 0;
+        writeInitialValues();
         runUntil(state -> state.getFormerPrefixesCount() > 0, proxy -> {});
         turnOff();
+    }
+
+    private void writeInitialValues() throws IOException {
+        for (int i = 0; i < 3; i++) {
+            write(upstream.member, PREFIX + i);
+        }
     }
 
     private void turnOff() throws Exception {
@@ -221,19 +226,37 @@ final class KeyringSimulation {
     }
 
     private void client(Member proxy) throws IOException {
-        write(proxy, PREFIX + random.nextInt(2));
+        try {
+            writeThroughProxy(proxy);
+        } catch (RefusedException e) {
+            boolean isStarting = !prefixes.isEmpty() && state().getSecretPrefixesCount() == 0;
+            if (!isStarting || e.error() != EtcdError.KEYS_UNAVAILABLE) {
+                throw e;
+            }
+        }
         checkRead(proxy);
     }
 
     private void clientThatMayFail(SteppedProxy proxy) throws IOException {
         try {
             if (random.nextBoolean()) {
-                write(proxy.clients, PREFIX + random.nextInt(2));
+                writeThroughProxy(proxy.clients);
             }
             checkRead(proxy.clients);
         } catch (RefusedException e) {
             assertThat(e.error())
                     .isIn(EtcdError.KEYS_UNAVAILABLE, EtcdError.VALUE_UNREADABLE, EtcdError.ENCRYPTION_CHANGED);
+        }
+    }
+
+    private void writeThroughProxy(Member proxy) throws IOException {
+        String key = PREFIX + random.nextInt(2);
+        write(proxy, key);
+        if (!prefixes.isEmpty()) {
+            assertThat(SteppedUpstream.list(upstream.member, PREFIX))
+                    .as("an encrypting proxy stores nothing in clear")
+                    .anyMatch(row -> row.getKey().toStringUtf8().equals(key)
+                            && ValueCipher.isEncrypted(row.getValue().toByteArray()));
         }
     }
 

@@ -78,6 +78,21 @@ class EncryptingProxiesTest {
     }
 
     @Test
+    void theFirstWriteThroughANewProxyIsEncrypted() throws Exception {
+        Secrets secrets = new Secrets();
+        files.configure(SECRETS, ADMINISTRATORS);
+        try (ServerProcess etcd = ServerProcess.launch(ServerKind.ETCD);
+                EtcdClient direct = etcd.connect();
+                ServerProcess proxy = proxy(etcd, "alone", files.flag());
+                EtcdClient client = proxy.connect()) {
+            secrets.put(client, 0, 1, "first");
+
+            assertThat(inClear(direct)).isZero();
+            secrets.check(client);
+        }
+    }
+
+    @Test
     void theyEncryptWhatIsThereAndTurnItBack() throws Exception {
         Secrets secrets = new Secrets();
         files.configure(SECRETS, ADMINISTRATORS, "rewriteValuesPerSecond: 400");
