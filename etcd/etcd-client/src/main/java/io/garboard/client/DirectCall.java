@@ -8,6 +8,7 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.codec.http2.Http2Headers;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
@@ -114,7 +115,7 @@ final class DirectCall implements UpstreamCall {
             if (frameHeaderBytes < FRAME_HEADER_BYTES) {
                 return;
             }
-            int length = lengthOfMessage();
+            int length = ByteBuffer.wrap(frameHeader).getInt(1);
             if (frameHeader[0] != 0 || length < 0) {
                 fail(Status.INTERNAL.withDescription("the upstream sent a message that is compressed or too long"));
                 return;
@@ -131,13 +132,6 @@ final class DirectCall implements UpstreamCall {
             frameHeaderBytes = 0;
             listener.message(current);
         }
-    }
-
-    private int lengthOfMessage() {
-        return (frameHeader[1] & 0xff) << 24
-                | (frameHeader[2] & 0xff) << 16
-                | (frameHeader[3] & 0xff) << 8
-                | (frameHeader[4] & 0xff);
     }
 
     boolean hasOneRequest() {

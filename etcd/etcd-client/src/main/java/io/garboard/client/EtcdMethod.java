@@ -14,6 +14,7 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.util.Objects;
 
 /**
  * A method of etcd's, with the form in which its responses are wanted here.
@@ -49,6 +50,10 @@ record EtcdMethod<I extends MessageLite, O extends MessageLite>(
         }
     };
 
+    private EtcdMethod(MethodDescriptor<I, ?> method, Kind kind, Parser<O> responses) {
+        this(descriptor(method.getFullMethodName(), method.getType()), responses, kind);
+    }
+
     /** @param name {@code service/method} */
     static MethodDescriptor<MessageLite, byte[]> descriptor(String name, MethodDescriptor.MethodType type) {
         return MethodDescriptor.newBuilder(REQUESTS, BYTES)
@@ -66,23 +71,28 @@ record EtcdMethod<I extends MessageLite, O extends MessageLite>(
         LOCAL
     }
 
+    @SuppressWarnings("unchecked") // a message's parser returns the message's own type
+    static <I extends MessageLite, O extends MessageLite> EtcdMethod<I, O> of(
+            MethodDescriptor<I, O> method, Kind kind) {
+        O prototype = ((MethodDescriptor.PrototypeMarshaller<O>) method.getResponseMarshaller()).getMessagePrototype();
+        return new EtcdMethod<>(
+                method, kind, (Parser<O>) Objects.requireNonNull(prototype).getParserForType());
+    }
+
     /** @param responses of the response type, or of a view of it ({@code io.garboard.etcd.wire}) */
     static <I extends MessageLite, O extends MessageLite> EtcdMethod<I, O> reads(
             MethodDescriptor<I, ?> descriptor, Parser<O> responses) {
-        return new EtcdMethod<>(
-                descriptor(descriptor.getFullMethodName(), descriptor.getType()), responses, Kind.READS);
+        return new EtcdMethod<>(descriptor, Kind.READS, responses);
     }
 
     static <I extends MessageLite, O extends MessageLite> EtcdMethod<I, O> local(
             MethodDescriptor<I, ?> descriptor, Parser<O> responses) {
-        return new EtcdMethod<>(
-                descriptor(descriptor.getFullMethodName(), descriptor.getType()), responses, Kind.LOCAL);
+        return new EtcdMethod<>(descriptor, Kind.LOCAL, responses);
     }
 
     static <I extends MessageLite, O extends MessageLite> EtcdMethod<I, O> changes(
             MethodDescriptor<I, ?> descriptor, Parser<O> responses) {
-        return new EtcdMethod<>(
-                descriptor(descriptor.getFullMethodName(), descriptor.getType()), responses, Kind.CHANGES);
+        return new EtcdMethod<>(descriptor, Kind.CHANGES, responses);
     }
 
     boolean changes() {

@@ -1,5 +1,6 @@
 package io.garboard.client;
 
+import io.garboard.client.EtcdMethod.Kind;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.service.AuthService;
 import io.garboard.core.service.RequestContext;
@@ -45,44 +46,6 @@ import org.jspecify.annotations.Nullable;
  * proxy asks for itself has none. */
 final class UpstreamAuth implements AuthService {
 
-    private static final EtcdMethod<AuthenticateRequest, AuthenticateResponse> AUTHENTICATE =
-            EtcdMethod.reads(AuthGrpc.getAuthenticateMethod(), AuthenticateResponse.parser());
-    private static final EtcdMethod<AuthStatusRequest, AuthStatusResponse> STATUS =
-            EtcdMethod.reads(AuthGrpc.getAuthStatusMethod(), AuthStatusResponse.parser());
-    private static final EtcdMethod<AuthEnableRequest, AuthEnableResponse> ENABLE =
-            EtcdMethod.changes(AuthGrpc.getAuthEnableMethod(), AuthEnableResponse.parser());
-    private static final EtcdMethod<AuthDisableRequest, AuthDisableResponse> DISABLE =
-            EtcdMethod.changes(AuthGrpc.getAuthDisableMethod(), AuthDisableResponse.parser());
-    private static final EtcdMethod<AuthUserAddRequest, AuthUserAddResponse> USER_ADD =
-            EtcdMethod.changes(AuthGrpc.getUserAddMethod(), AuthUserAddResponse.parser());
-    private static final EtcdMethod<AuthUserGetRequest, AuthUserGetResponse> USER_GET =
-            EtcdMethod.reads(AuthGrpc.getUserGetMethod(), AuthUserGetResponse.parser());
-    private static final EtcdMethod<AuthUserListRequest, AuthUserListResponse> USER_LIST =
-            EtcdMethod.reads(AuthGrpc.getUserListMethod(), AuthUserListResponse.parser());
-    private static final EtcdMethod<AuthUserDeleteRequest, AuthUserDeleteResponse> USER_DELETE =
-            EtcdMethod.changes(AuthGrpc.getUserDeleteMethod(), AuthUserDeleteResponse.parser());
-    private static final EtcdMethod<AuthUserChangePasswordRequest, AuthUserChangePasswordResponse>
-            USER_CHANGE_PASSWORD =
-                    EtcdMethod.changes(AuthGrpc.getUserChangePasswordMethod(), AuthUserChangePasswordResponse.parser());
-    private static final EtcdMethod<AuthUserGrantRoleRequest, AuthUserGrantRoleResponse> USER_GRANT_ROLE =
-            EtcdMethod.changes(AuthGrpc.getUserGrantRoleMethod(), AuthUserGrantRoleResponse.parser());
-    private static final EtcdMethod<AuthUserRevokeRoleRequest, AuthUserRevokeRoleResponse> USER_REVOKE_ROLE =
-            EtcdMethod.changes(AuthGrpc.getUserRevokeRoleMethod(), AuthUserRevokeRoleResponse.parser());
-    private static final EtcdMethod<AuthRoleAddRequest, AuthRoleAddResponse> ROLE_ADD =
-            EtcdMethod.changes(AuthGrpc.getRoleAddMethod(), AuthRoleAddResponse.parser());
-    private static final EtcdMethod<AuthRoleGetRequest, AuthRoleGetResponse> ROLE_GET =
-            EtcdMethod.reads(AuthGrpc.getRoleGetMethod(), AuthRoleGetResponse.parser());
-    private static final EtcdMethod<AuthRoleListRequest, AuthRoleListResponse> ROLE_LIST =
-            EtcdMethod.reads(AuthGrpc.getRoleListMethod(), AuthRoleListResponse.parser());
-    private static final EtcdMethod<AuthRoleDeleteRequest, AuthRoleDeleteResponse> ROLE_DELETE =
-            EtcdMethod.changes(AuthGrpc.getRoleDeleteMethod(), AuthRoleDeleteResponse.parser());
-    private static final EtcdMethod<AuthRoleGrantPermissionRequest, AuthRoleGrantPermissionResponse>
-            ROLE_GRANT_PERMISSION = EtcdMethod.changes(
-                    AuthGrpc.getRoleGrantPermissionMethod(), AuthRoleGrantPermissionResponse.parser());
-    private static final EtcdMethod<AuthRoleRevokePermissionRequest, AuthRoleRevokePermissionResponse>
-            ROLE_REVOKE_PERMISSION = EtcdMethod.changes(
-                    AuthGrpc.getRoleRevokePermissionMethod(), AuthRoleRevokePermissionResponse.parser());
-
     private final UpstreamCalls calls;
 
     UpstreamAuth(UpstreamCalls calls) {
@@ -109,49 +72,49 @@ final class UpstreamAuth implements AuthService {
     @Override
     public void authenticate(
             RequestContext context, AuthenticateRequest request, ResponseCallback<AuthenticateResponse> callback) {
-        calls.call(AUTHENTICATE, context, request, callback);
+        calls.call(AuthGrpc.getAuthenticateMethod(), Kind.READS, context, request, callback);
     }
 
     @Override
     public void status(
             RequestContext context, AuthStatusRequest request, ResponseCallback<AuthStatusResponse> callback) {
-        calls.call(STATUS, context, request, callback);
+        calls.call(AuthGrpc.getAuthStatusMethod(), Kind.READS, context, request, callback);
     }
 
     @Override
     public void enable(
             RequestContext context, AuthEnableRequest request, ResponseCallback<AuthEnableResponse> callback) {
-        calls.call(ENABLE, context, request, callback);
+        calls.call(AuthGrpc.getAuthEnableMethod(), Kind.CHANGES, context, request, callback);
     }
 
     @Override
     public void disable(
             RequestContext context, AuthDisableRequest request, ResponseCallback<AuthDisableResponse> callback) {
-        calls.call(DISABLE, context, request, callback);
+        calls.call(AuthGrpc.getAuthDisableMethod(), Kind.CHANGES, context, request, callback);
     }
 
     @Override
     public void userAdd(
             RequestContext context, AuthUserAddRequest request, ResponseCallback<AuthUserAddResponse> callback) {
-        calls.call(USER_ADD, context, request, callback);
+        calls.call(AuthGrpc.getUserAddMethod(), Kind.CHANGES, context, request, callback);
     }
 
     @Override
     public void userGet(
             RequestContext context, AuthUserGetRequest request, ResponseCallback<AuthUserGetResponse> callback) {
-        calls.call(USER_GET, context, request, callback);
+        calls.call(AuthGrpc.getUserGetMethod(), Kind.READS, context, request, callback);
     }
 
     @Override
     public void userList(
             RequestContext context, AuthUserListRequest request, ResponseCallback<AuthUserListResponse> callback) {
-        calls.call(USER_LIST, context, request, callback);
+        calls.call(AuthGrpc.getUserListMethod(), Kind.READS, context, request, callback);
     }
 
     @Override
     public void userDelete(
             RequestContext context, AuthUserDeleteRequest request, ResponseCallback<AuthUserDeleteResponse> callback) {
-        calls.call(USER_DELETE, context, request, callback);
+        calls.call(AuthGrpc.getUserDeleteMethod(), Kind.CHANGES, context, request, callback);
     }
 
     @Override
@@ -159,7 +122,7 @@ final class UpstreamAuth implements AuthService {
             RequestContext context,
             AuthUserChangePasswordRequest request,
             ResponseCallback<AuthUserChangePasswordResponse> callback) {
-        calls.call(USER_CHANGE_PASSWORD, context, request, callback);
+        calls.call(AuthGrpc.getUserChangePasswordMethod(), Kind.CHANGES, context, request, callback);
     }
 
     @Override
@@ -167,7 +130,7 @@ final class UpstreamAuth implements AuthService {
             RequestContext context,
             AuthUserGrantRoleRequest request,
             ResponseCallback<AuthUserGrantRoleResponse> callback) {
-        calls.call(USER_GRANT_ROLE, context, request, callback);
+        calls.call(AuthGrpc.getUserGrantRoleMethod(), Kind.CHANGES, context, request, callback);
     }
 
     @Override
@@ -175,31 +138,31 @@ final class UpstreamAuth implements AuthService {
             RequestContext context,
             AuthUserRevokeRoleRequest request,
             ResponseCallback<AuthUserRevokeRoleResponse> callback) {
-        calls.call(USER_REVOKE_ROLE, context, request, callback);
+        calls.call(AuthGrpc.getUserRevokeRoleMethod(), Kind.CHANGES, context, request, callback);
     }
 
     @Override
     public void roleAdd(
             RequestContext context, AuthRoleAddRequest request, ResponseCallback<AuthRoleAddResponse> callback) {
-        calls.call(ROLE_ADD, context, request, callback);
+        calls.call(AuthGrpc.getRoleAddMethod(), Kind.CHANGES, context, request, callback);
     }
 
     @Override
     public void roleGet(
             RequestContext context, AuthRoleGetRequest request, ResponseCallback<AuthRoleGetResponse> callback) {
-        calls.call(ROLE_GET, context, request, callback);
+        calls.call(AuthGrpc.getRoleGetMethod(), Kind.READS, context, request, callback);
     }
 
     @Override
     public void roleList(
             RequestContext context, AuthRoleListRequest request, ResponseCallback<AuthRoleListResponse> callback) {
-        calls.call(ROLE_LIST, context, request, callback);
+        calls.call(AuthGrpc.getRoleListMethod(), Kind.READS, context, request, callback);
     }
 
     @Override
     public void roleDelete(
             RequestContext context, AuthRoleDeleteRequest request, ResponseCallback<AuthRoleDeleteResponse> callback) {
-        calls.call(ROLE_DELETE, context, request, callback);
+        calls.call(AuthGrpc.getRoleDeleteMethod(), Kind.CHANGES, context, request, callback);
     }
 
     @Override
@@ -207,7 +170,7 @@ final class UpstreamAuth implements AuthService {
             RequestContext context,
             AuthRoleGrantPermissionRequest request,
             ResponseCallback<AuthRoleGrantPermissionResponse> callback) {
-        calls.call(ROLE_GRANT_PERMISSION, context, request, callback);
+        calls.call(AuthGrpc.getRoleGrantPermissionMethod(), Kind.CHANGES, context, request, callback);
     }
 
     @Override
@@ -215,6 +178,6 @@ final class UpstreamAuth implements AuthService {
             RequestContext context,
             AuthRoleRevokePermissionRequest request,
             ResponseCallback<AuthRoleRevokePermissionResponse> callback) {
-        calls.call(ROLE_REVOKE_PERMISSION, context, request, callback);
+        calls.call(AuthGrpc.getRoleRevokePermissionMethod(), Kind.CHANGES, context, request, callback);
     }
 }

@@ -5,6 +5,7 @@ import io.garboard.core.error.EtcdError;
 import io.garboard.core.error.EtcdError.GrpcCode;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
+import io.grpc.MethodDescriptor;
 import org.jspecify.annotations.Nullable;
 
 /** Calls of one request and one response, made of the cluster that is in use. Any thread. */
@@ -29,6 +30,16 @@ final class UpstreamCalls {
         } else {
             begin(clusters.inUse(), method, context, request, callback);
         }
+    }
+
+    /** The same for a method whose response needs no view. */
+    <I extends MessageLite, O extends MessageLite> void call(
+            MethodDescriptor<I, O> method,
+            EtcdMethod.Kind kind,
+            RequestContext context,
+            I request,
+            ResponseCallback<O> callback) {
+        call(EtcdMethod.of(method, kind), context, request, callback);
     }
 
     private static <I extends MessageLite, O extends MessageLite> void begin(

@@ -1,5 +1,6 @@
 package io.garboard.client;
 
+import io.garboard.client.EtcdMethod.Kind;
 import io.garboard.core.service.LeaseService;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
@@ -18,17 +19,6 @@ import io.garboard.etcd.rpc.LeaseTimeToLiveResponse;
 /** The upstream's Lease service. A renewal is a stream of one request: the upstream answers and ends it. */
 final class UpstreamLease implements LeaseService {
 
-    private static final EtcdMethod<LeaseGrantRequest, LeaseGrantResponse> GRANT =
-            EtcdMethod.changes(LeaseGrpc.getLeaseGrantMethod(), LeaseGrantResponse.parser());
-    private static final EtcdMethod<LeaseRevokeRequest, LeaseRevokeResponse> REVOKE =
-            EtcdMethod.changes(LeaseGrpc.getLeaseRevokeMethod(), LeaseRevokeResponse.parser());
-    private static final EtcdMethod<LeaseKeepAliveRequest, LeaseKeepAliveResponse> KEEP_ALIVE =
-            EtcdMethod.reads(LeaseGrpc.getLeaseKeepAliveMethod(), LeaseKeepAliveResponse.parser());
-    private static final EtcdMethod<LeaseTimeToLiveRequest, LeaseTimeToLiveResponse> TIME_TO_LIVE =
-            EtcdMethod.reads(LeaseGrpc.getLeaseTimeToLiveMethod(), LeaseTimeToLiveResponse.parser());
-    private static final EtcdMethod<LeaseLeasesRequest, LeaseLeasesResponse> LEASES =
-            EtcdMethod.reads(LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesResponse.parser());
-
     private final UpstreamCalls calls;
 
     UpstreamLease(UpstreamCalls calls) {
@@ -38,19 +28,19 @@ final class UpstreamLease implements LeaseService {
     @Override
     public void grant(
             RequestContext context, LeaseGrantRequest request, ResponseCallback<LeaseGrantResponse> callback) {
-        calls.call(GRANT, context, request, callback);
+        calls.call(LeaseGrpc.getLeaseGrantMethod(), Kind.CHANGES, context, request, callback);
     }
 
     @Override
     public void revoke(
             RequestContext context, LeaseRevokeRequest request, ResponseCallback<LeaseRevokeResponse> callback) {
-        calls.call(REVOKE, context, request, callback);
+        calls.call(LeaseGrpc.getLeaseRevokeMethod(), Kind.CHANGES, context, request, callback);
     }
 
     @Override
     public void keepAlive(
             RequestContext context, LeaseKeepAliveRequest request, ResponseCallback<LeaseKeepAliveResponse> callback) {
-        calls.call(KEEP_ALIVE, context, request, callback);
+        calls.call(LeaseGrpc.getLeaseKeepAliveMethod(), Kind.READS, context, request, callback);
     }
 
     @Override
@@ -58,12 +48,12 @@ final class UpstreamLease implements LeaseService {
             RequestContext context,
             LeaseTimeToLiveRequest request,
             ResponseCallback<LeaseTimeToLiveResponse> callback) {
-        calls.call(TIME_TO_LIVE, context, request, callback);
+        calls.call(LeaseGrpc.getLeaseTimeToLiveMethod(), Kind.READS, context, request, callback);
     }
 
     @Override
     public void leases(
             RequestContext context, LeaseLeasesRequest request, ResponseCallback<LeaseLeasesResponse> callback) {
-        calls.call(LEASES, context, request, callback);
+        calls.call(LeaseGrpc.getLeaseLeasesMethod(), Kind.READS, context, request, callback);
     }
 }

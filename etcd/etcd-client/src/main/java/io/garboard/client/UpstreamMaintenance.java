@@ -1,5 +1,6 @@
 package io.garboard.client;
 
+import io.garboard.client.EtcdMethod.Kind;
 import io.garboard.core.service.MaintenanceService;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
@@ -23,19 +24,6 @@ import io.garboard.etcd.rpc.StatusResponse;
 /** The upstream's Maintenance service: of the member that is asked at the moment. */
 final class UpstreamMaintenance implements MaintenanceService {
 
-    private static final EtcdMethod<AlarmRequest, AlarmResponse> ALARM =
-            EtcdMethod.changes(MaintenanceGrpc.getAlarmMethod(), AlarmResponse.parser());
-    private static final EtcdMethod<DefragmentRequest, DefragmentResponse> DEFRAGMENT =
-            EtcdMethod.changes(MaintenanceGrpc.getDefragmentMethod(), DefragmentResponse.parser());
-    private static final EtcdMethod<HashRequest, HashResponse> HASH =
-            EtcdMethod.local(MaintenanceGrpc.getHashMethod(), HashResponse.parser());
-    private static final EtcdMethod<HashKVRequest, HashKVResponse> HASH_KV =
-            EtcdMethod.local(MaintenanceGrpc.getHashKVMethod(), HashKVResponse.parser());
-    private static final EtcdMethod<MoveLeaderRequest, MoveLeaderResponse> MOVE_LEADER =
-            EtcdMethod.changes(MaintenanceGrpc.getMoveLeaderMethod(), MoveLeaderResponse.parser());
-    private static final EtcdMethod<DowngradeRequest, DowngradeResponse> DOWNGRADE =
-            EtcdMethod.changes(MaintenanceGrpc.getDowngradeMethod(), DowngradeResponse.parser());
-
     private final UpstreamCalls calls;
     private final UpstreamSuccession clusters;
 
@@ -56,34 +44,34 @@ final class UpstreamMaintenance implements MaintenanceService {
 
     @Override
     public void alarm(RequestContext context, AlarmRequest request, ResponseCallback<AlarmResponse> callback) {
-        calls.call(ALARM, context, request, callback);
+        calls.call(MaintenanceGrpc.getAlarmMethod(), Kind.CHANGES, context, request, callback);
     }
 
     @Override
     public void defragment(
             RequestContext context, DefragmentRequest request, ResponseCallback<DefragmentResponse> callback) {
-        calls.call(DEFRAGMENT, context, request, callback);
+        calls.call(MaintenanceGrpc.getDefragmentMethod(), Kind.CHANGES, context, request, callback);
     }
 
     @Override
     public void hash(RequestContext context, HashRequest request, ResponseCallback<HashResponse> callback) {
-        calls.call(HASH, context, request, callback);
+        calls.call(MaintenanceGrpc.getHashMethod(), Kind.LOCAL, context, request, callback);
     }
 
     @Override
     public void hashKv(RequestContext context, HashKVRequest request, ResponseCallback<HashKVResponse> callback) {
-        calls.call(HASH_KV, context, request, callback);
+        calls.call(MaintenanceGrpc.getHashKVMethod(), Kind.LOCAL, context, request, callback);
     }
 
     @Override
     public void moveLeader(
             RequestContext context, MoveLeaderRequest request, ResponseCallback<MoveLeaderResponse> callback) {
-        calls.call(MOVE_LEADER, context, request, callback);
+        calls.call(MaintenanceGrpc.getMoveLeaderMethod(), Kind.CHANGES, context, request, callback);
     }
 
     @Override
     public void downgrade(
             RequestContext context, DowngradeRequest request, ResponseCallback<DowngradeResponse> callback) {
-        calls.call(DOWNGRADE, context, request, callback);
+        calls.call(MaintenanceGrpc.getDowngradeMethod(), Kind.CHANGES, context, request, callback);
     }
 }
