@@ -2,6 +2,7 @@ package io.garboard.encryption.member;
 
 import com.google.protobuf.ByteOutput;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -181,7 +182,7 @@ final class EncodedKeyValue {
 
     /** How long the row is with a value of another length. */
     int sizeWithValue(int length) {
-        int fieldLength = length == 0 ? 0 : 1 + varintSize(length) + length;
+        int fieldLength = length == 0 ? 0 : 1 + CodedOutputStream.computeUInt32SizeNoTag(length) + length;
         return end - start - (valueStart + valueLength - valueFieldStart) + fieldLength;
     }
 
@@ -211,11 +212,7 @@ final class EncodedKeyValue {
 
     /** Where the value begins in what {@link #withRoomForValue} made. */
     int roomAt(int length) {
-        return valueFieldStart - start + (length == 0 ? 0 : 1 + varintSize(length));
-    }
-
-    static int varintSize(int number) {
-        return (38 - Integer.numberOfLeadingZeros(number)) / 7;
+        return valueFieldStart - start + (length == 0 ? 0 : 1 + CodedOutputStream.computeUInt32SizeNoTag(length));
     }
 
     /** Hands out the array behind a byte string, or a copy if there is no single one. */

@@ -1,9 +1,9 @@
 package io.garboard.encryption.member;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
-import io.garboard.core.error.EtcdError;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.WatchService;
 import io.garboard.core.service.WatchStream;
@@ -42,7 +42,7 @@ final class EncryptedWatch implements WatchService {
      * watches secret keys. A watcher that meets an event which cannot be decrypted is cancelled with the reason: it is
      * told, rather than left without the event. {@link #poll} and {@link #close} are called by one thread at a time.
      */
-    private final class Stream implements WatchStream {
+    private final class Stream extends ForwardingWatchStream {
 
         /** Of a key that is still to be fetched, before a watcher is cancelled. */
         private static final int WAITS_MAX = 12;
@@ -50,7 +50,6 @@ final class EncryptedWatch implements WatchService {
         /** Beyond so many watchers every event is looked at, so that what is remembered of them stays bounded. */
         private static final int CREATED_MAX = 4096;
 
-        private final WatchStream stream;
         private final Runnable onReady;
         private final List<WatchCreateRequest> created = new CopyOnWriteArrayList<>();
         private final Set<Long> canceled = new HashSet<>();
@@ -61,8 +60,8 @@ final class EncryptedWatch implements WatchService {
         private boolean touched;
 
         Stream(RequestContext context, Runnable onReady) {
+            super(inner.open(context, onReady));
             this.onReady = onReady;
-            this.stream = inner.open(context, onReady);
         }
 
         @Override
@@ -71,16 +70,6 @@ final class EncryptedWatch implements WatchService {
                 created.add(request);
             }
             stream.create(request);
-        }
-
-        @Override
-        public void cancel(long watchId) {
-            stream.cancel(watchId);
-        }
-
-        @Override
-        public void requestProgress() {
-            stream.requestProgress();
         }
 
         @Override
@@ -168,16 +157,6 @@ final class EncryptedWatch implements WatchService {
                     .setCancelReason(String.valueOf(failure.getMessage()))
                     .build();
         }
-
-        @Override
-        public @Nullable EtcdError ended() {
-            return stream.ended();
-        }
-
-        @Override
-        public void close() {
-            stream.close();
-        }
     }
 
     /**
@@ -218,28 +197,19 @@ final class EncryptedWatch implements WatchService {
             int type = 0;
             ByteString row = null;
             ByteString previous = null;
-            int at = 0;
-            while (at < event.size()) {
-                int tag = event.byteAt(at++);
-                if (tag == TYPE_TAG) {
-                    type = event.byteAt(at++);
-                    continue;
+            CodedInputStream in = event.newCodedInput();
+            in.enableAliasing(true);
+            try {
+                for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+                    switch (tag) {
+                        case TYPE_TAG -> type = in.readEnum();
+                        case KV_TAG -> row = in.readBytes();
+                        case PREV_KV_TAG -> previous = in.readBytes();
+                        default -> in.skipField(tag);
+                    }
                 }
-                int length = 0;
-                int shift = 0;
-                byte next;
-                do {
-                    next = event.byteAt(at++);
-                    length |= (next & 0x7f) << shift;
-                    shift += 7;
-                } while (next < 0);
-                ByteString field = event.substring(at, at + length);
-                at += length;
-                if (tag == KV_TAG) {
-                    row = field;
-                } else if (tag == PREV_KV_TAG) {
-                    previous = field;
-                }
+            } catch (IOException e) {
+                throw new UncheckedIOException("an event is malformed", e);
             }
             // A deletion's row has no value: it would be refused for being in clear.
             ByteString plainRow = row == null || type != 0 ? row : EncryptedKv.decrypt(row, view, rules);

@@ -78,11 +78,6 @@ public final class RestoredEncryption {
         return keyring == null ? "" : keyring.id().toString();
     }
 
-    /** The oldest epoch that the state's values may be of; 0 if it has no keyring. */
-    public static int oldestEpoch(EncryptionState state) {
-        return MemberEncryption.oldestEpoch(state);
-    }
-
     /** Names the key encryption keys that a member needs to read the state's values. */
     public static List<String> neededKeys(EncryptionState state) throws IOException {
         return state.getKeyring().isEmpty()

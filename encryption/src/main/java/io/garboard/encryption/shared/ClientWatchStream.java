@@ -2,6 +2,7 @@ package io.garboard.encryption.shared;
 
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.service.WatchStream;
+import io.garboard.encryption.member.ForwardingWatchStream;
 import io.garboard.etcd.wire.WatchResponse;
 import org.jspecify.annotations.Nullable;
 

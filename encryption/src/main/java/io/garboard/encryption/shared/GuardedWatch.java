@@ -3,6 +3,7 @@ package io.garboard.encryption.shared;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.WatchService;
 import io.garboard.core.service.WatchStream;
+import io.garboard.encryption.member.ForwardingWatchStream;
 import io.garboard.etcd.wire.WatchResponse;
 import org.jspecify.annotations.Nullable;
 

@@ -1,4 +1,4 @@
-package io.garboard.encryption.shared;
+package io.garboard.encryption.member;
 
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.service.WatchStream;
@@ -6,11 +6,11 @@ import io.garboard.etcd.rpc.WatchCreateRequest;
 import org.jspecify.annotations.Nullable;
 
 /** Passes everything but {@link #poll} on to another stream. */
-abstract class ForwardingWatchStream implements WatchStream {
+public abstract class ForwardingWatchStream implements WatchStream {
 
-    final WatchStream stream;
+    protected final WatchStream stream;
 
-    ForwardingWatchStream(WatchStream stream) {
+    protected ForwardingWatchStream(WatchStream stream) {
         this.stream = stream;
     }
 
