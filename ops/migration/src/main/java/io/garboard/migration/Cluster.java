@@ -21,10 +21,7 @@ import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.etcd.rpc.RequestOp;
 import io.garboard.etcd.rpc.TxnRequest;
-import io.garboard.etcd.wire.DeleteRangeResponse;
-import io.garboard.etcd.wire.PutResponse;
 import io.garboard.etcd.wire.RangeResponse;
-import io.garboard.etcd.wire.TxnResponse;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
@@ -46,16 +43,16 @@ public record Cluster(String name, Member member, RequestContext context) {
     /** No key: only headers and errors are looked at. */
     private static final ByteString ANY = ByteString.copyFromUtf8("\0");
 
-    /** A request with the cluster's name in front of what goes wrong. */
-    interface Request<T> {
-        void make(Member member, RequestContext context, ResponseCallback<T> callback);
+    /** A unary method of one of {@link #member}'s services. */
+    interface Method<Q, T> {
+        void call(RequestContext context, Q request, ResponseCallback<T> callback);
     }
 
     /** Asks again while the cluster says that it cannot now, as it does when its leader changes. For what may be repeated. */
-    <T> T ask(Request<T> request) throws IOException {
+    <Q, T> T ask(Method<Q, T> method, Q request) throws IOException {
         for (int attempt = 0; ; attempt++) {
             try {
-                return Answers.await(callback -> request.make(member, context, callback));
+                return Answers.await(callback -> method.call(context, request, callback));
             } catch (RefusedException e) {
                 if (e.error().code() != GrpcCode.UNAVAILABLE || attempt == ATTEMPTS_MAX) {
                     throw e;
@@ -84,9 +81,7 @@ public record Cluster(String name, Member member, RequestContext context) {
                 .addSuccess(RequestOp.newBuilder()
                         .setRequestPut(PutRequest.newBuilder().setKey(ANY)))
                 .build();
-        return this.<TxnResponse>ask((member, context, callback) -> member.kv().txn(context, txn, callback))
-                .getHeader()
-                .getRevision();
+        return ask(member.kv()::txn, txn).getHeader().getRevision();
     }
 
     long id() throws IOException {
@@ -104,7 +99,7 @@ public record Cluster(String name, Member member, RequestContext context) {
     @Nullable
     KeyValue find(ByteString key) throws IOException {
         RangeRequest request = RangeRequest.newBuilder().setKey(key).build();
-        RangeResponse response = ask((member, context, callback) -> member.kv().range(context, request, callback));
+        RangeResponse response = ask(member.kv()::range, request);
         return response.getKvsCount() == 0 ? null : KeyValue.parseFrom(response.getKvs(0));
     }
 
@@ -116,9 +111,8 @@ public record Cluster(String name, Member member, RequestContext context) {
                 .setRevision(revision)
                 .setCountOnly(true)
                 .build();
-        return this.<RangeResponse>ask(
-                        (member, context, callback) -> member.kv().range(context, request, callback))
-                .getCount();
+        RangeResponse response = ask(member.kv()::range, request);
+        return response.getCount();
     }
 
     /** Sets a key to this cluster's id, unless it has that value. */
@@ -127,15 +121,13 @@ public record Cluster(String name, Member member, RequestContext context) {
         if (!value.equals(value(key))) {
             PutRequest request =
                     PutRequest.newBuilder().setKey(key).setValue(value).build();
-            var unused = this.<PutResponse>ask(
-                    (member, context, callback) -> member.kv().put(context, request, callback));
+            var unused = ask(member.kv()::put, request);
         }
     }
 
     void delete(ByteString key) throws IOException {
         DeleteRangeRequest request = DeleteRangeRequest.newBuilder().setKey(key).build();
-        var unused = this.<DeleteRangeResponse>ask(
-                (member, context, callback) -> member.kv().deleteRange(context, request, callback));
+        var unused = ask(member.kv()::deleteRange, request);
     }
 
     private RangeResponse read(long revision) throws IOException {
@@ -144,7 +136,7 @@ public record Cluster(String name, Member member, RequestContext context) {
                 .setRevision(revision)
                 .setCountOnly(true)
                 .build();
-        return ask((member, context, callback) -> member.kv().range(context, request, callback));
+        return ask(member.kv()::range, request);
     }
 
     private boolean isReadable(long revision) throws IOException {

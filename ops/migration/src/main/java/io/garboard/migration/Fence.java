@@ -6,7 +6,6 @@ import io.garboard.core.service.Takeover;
 import io.garboard.etcd.rpc.AlarmMember;
 import io.garboard.etcd.rpc.AlarmRequest;
 import io.garboard.etcd.rpc.AlarmRequest.AlarmAction;
-import io.garboard.etcd.rpc.AlarmResponse;
 import io.garboard.etcd.rpc.AlarmType;
 import java.io.IOException;
 import java.util.List;
@@ -32,9 +31,7 @@ final class Fence {
                 .setMemberID(member)
                 .setAlarm(type)
                 .build();
-        return cluster.<AlarmResponse>ask(
-                        (asked, context, callback) -> asked.maintenance().alarm(context, request, callback))
-                .getAlarmsList();
+        return cluster.ask(cluster.member().maintenance()::alarm, request).getAlarmsList();
     }
 
     private void change(AlarmAction action, long member, AlarmType type) throws IOException {

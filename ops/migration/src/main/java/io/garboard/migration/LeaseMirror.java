@@ -4,13 +4,11 @@ import io.garboard.core.error.EtcdError;
 import io.garboard.core.service.Answers.RefusedException;
 import io.garboard.etcd.mvcc.Event;
 import io.garboard.etcd.rpc.LeaseGrantRequest;
-import io.garboard.etcd.rpc.LeaseGrantResponse;
 import io.garboard.etcd.rpc.LeaseKeepAliveRequest;
 import io.garboard.etcd.rpc.LeaseKeepAliveResponse;
 import io.garboard.etcd.rpc.LeaseLeasesRequest;
 import io.garboard.etcd.rpc.LeaseLeasesResponse;
 import io.garboard.etcd.rpc.LeaseRevokeRequest;
-import io.garboard.etcd.rpc.LeaseRevokeResponse;
 import io.garboard.etcd.rpc.LeaseStatus;
 import io.garboard.etcd.rpc.LeaseTimeToLiveRequest;
 import io.garboard.etcd.rpc.LeaseTimeToLiveResponse;
@@ -54,15 +52,13 @@ final class LeaseMirror {
     private void grant(long id) throws IOException {
         LeaseTimeToLiveRequest question =
                 LeaseTimeToLiveRequest.newBuilder().setID(id).build();
-        LeaseTimeToLiveResponse found =
-                source.ask((member, context, callback) -> member.lease().timeToLive(context, question, callback));
+        LeaseTimeToLiveResponse found = source.ask(source.member().lease()::timeToLive, question);
         LeaseGrantRequest request = LeaseGrantRequest.newBuilder()
                 .setID(id)
                 .setTTL(found.getGrantedTTL() > 0 ? found.getGrantedTTL() : GONE_TTL_SECONDS)
                 .build();
         try {
-            var unused = target.<LeaseGrantResponse>ask(
-                    (member, context, callback) -> member.lease().grant(context, request, callback));
+            var unused = target.ask(target.member().lease()::grant, request);
         } catch (RefusedException e) {
             if (e.error() != EtcdError.LEASE_EXISTS) {
                 throw e;
@@ -80,8 +76,7 @@ final class LeaseMirror {
             }
             LeaseKeepAliveRequest request =
                     LeaseKeepAliveRequest.newBuilder().setID(lease.getKey()).build();
-            LeaseKeepAliveResponse renewed =
-                    target.ask((member, context, callback) -> member.lease().keepAlive(context, request, callback));
+            LeaseKeepAliveResponse renewed = target.ask(target.member().lease()::keepAlive, request);
             if (renewed.getTTL() <= 0) {
                 throw new IOException("lease " + Long.toHexString(lease.getKey()) + " expired early at " + target.name()
                         + ": restart the migration from a new snapshot");
@@ -120,8 +115,7 @@ final class LeaseMirror {
             LeaseRevokeRequest request =
                     LeaseRevokeRequest.newBuilder().setID(id).build();
             try {
-                var unused = target.<LeaseRevokeResponse>ask(
-                        (member, context, callback) -> member.lease().revoke(context, request, callback));
+                var unused = target.ask(target.member().lease()::revoke, request);
             } catch (RefusedException e) {
                 if (e.error() != EtcdError.LEASE_NOT_FOUND) {
                     throw e;
@@ -139,8 +133,7 @@ final class LeaseMirror {
     }
 
     private static LeaseLeasesResponse leases(Cluster cluster) throws IOException {
-        return cluster.ask((member, context, callback) ->
-                member.lease().leases(context, LeaseLeasesRequest.getDefaultInstance(), callback));
+        return cluster.ask(cluster.member().lease()::leases, LeaseLeasesRequest.getDefaultInstance());
     }
 
     private static Set<Long> idsOf(LeaseLeasesResponse leases) {

@@ -8,7 +8,6 @@ import io.garboard.core.service.Takeover;
 import io.garboard.etcd.rpc.AuthStatusRequest;
 import io.garboard.etcd.rpc.AuthStatusResponse;
 import io.garboard.etcd.rpc.CompactionRequest;
-import io.garboard.etcd.rpc.CompactionResponse;
 import io.garboard.migration.RevisionStream.Change;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
@@ -122,8 +121,8 @@ public final class Migration implements AutoCloseable {
     /** Of users and roles; 0 if authentication is off, {@link #NOT_TOLD} by an etcd 3.4. */
     private static long usersRevision(Cluster cluster) throws IOException {
         try {
-            AuthStatusResponse status = cluster.ask((member, context, callback) ->
-                    member.auth().status(context, AuthStatusRequest.getDefaultInstance(), callback));
+            AuthStatusResponse status =
+                    cluster.ask(cluster.member().auth()::status, AuthStatusRequest.getDefaultInstance());
             return status.getEnabled() ? status.getAuthRevision() : 0;
         } catch (RefusedException e) {
             if (e.error() == EtcdError.NOT_SERVED) {
@@ -232,8 +231,7 @@ public final class Migration implements AutoCloseable {
             CompactionRequest request =
                     CompactionRequest.newBuilder().setRevision(sourceCompacted).build();
             try {
-                var unused = target.<CompactionResponse>ask(
-                        (member, context, callback) -> member.kv().compact(context, request, callback));
+                var unused = target.ask(target.member().kv()::compact, request);
             } catch (RefusedException e) {
                 if (e.error() != EtcdError.COMPACTED) {
                     throw e;

@@ -11,7 +11,6 @@ import io.garboard.etcd.rpc.DeleteRangeRequest;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.RequestOp;
 import io.garboard.etcd.rpc.TxnRequest;
-import io.garboard.etcd.wire.TxnResponse;
 import java.io.IOException;
 import java.util.List;
 
@@ -103,8 +102,6 @@ final class Promotion {
                         .setModRevision(markRevision))
                 .addAllSuccess(List.of(changes))
                 .build();
-        return target.<TxnResponse>ask(
-                        (member, context, callback) -> member.kv().txn(context, txn, callback))
-                .getSucceeded();
+        return target.ask(target.member().kv()::txn, txn).getSucceeded();
     }
 }
