@@ -4,12 +4,10 @@ import io.garboard.core.member.RemovalListener;
 import io.garboard.core.node.FaultHandler;
 import io.garboard.server.config.ConfigException;
 import io.garboard.server.config.ServerConfig;
-import io.garboard.server.plugin.BackendCatalog;
 import io.garboard.spi.storage.StateMachineStorageProvider;
 import java.util.List;
 
 /** Puts a member and its API together out of a configuration. */
-@FunctionalInterface
 public interface ServerAssembly {
 
     /**
@@ -31,11 +29,7 @@ public interface ServerAssembly {
     record Prepared(DataDirectory data, StateMachineStorageProvider backend) {}
 
     /** Makes the data directory ready for {@link #start}. */
-    default Prepared prepare(ServerConfig config) throws StartException, ConfigException, InterruptedException {
-        StateMachineStorageProvider backend =
-                BackendCatalog.load(config.pluginDir()).find(config.backend());
-        return new Prepared(DataDirectory.open(config.dataDir(), config.walDir()), backend);
-    }
+    Prepared prepare(ServerConfig config) throws StartException, ConfigException, InterruptedException;
 
     /** A server that serves. */
     interface RunningServer extends AutoCloseable {

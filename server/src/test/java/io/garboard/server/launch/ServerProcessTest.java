@@ -2,9 +2,11 @@ package io.garboard.server.launch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.garboard.server.config.ConfigException;
 import io.garboard.server.config.ConfigLoader;
 import io.garboard.server.config.ServerConfig;
 import io.garboard.server.launch.ServerAssembly.RunningServer;
+import io.garboard.server.plugin.BackendCatalog;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -35,7 +37,16 @@ class ServerProcessTest {
     private @Nullable PrintStream terminal = new PrintStream(out, true, StandardCharsets.UTF_8);
     private final List<String> events = new ArrayList<>();
 
-    private final ServerAssembly working = (config, data, backend, faults, removal) -> {
+    /** Opens the data directory as it is, with no import or conversion. */
+    private interface FakeAssembly extends ServerAssembly {
+        @Override
+        default Prepared prepare(ServerConfig config) throws StartException, ConfigException {
+            var backend = BackendCatalog.load(config.pluginDir()).find(config.backend());
+            return new Prepared(DataDirectory.open(config.dataDir(), config.walDir()), backend);
+        }
+    }
+
+    private final FakeAssembly working = (config, data, backend, faults, removal) -> {
         events.add("start " + backend.name());
         return new RunningServer() {
             @Override
@@ -104,7 +115,7 @@ class ServerProcessTest {
 
     @Test
     void aStartThatFailsSaysWhyAndGivesTheDirectoryBack() throws Exception {
-        ServerAssembly failing = (config, data, backend, faults, removal) -> {
+        FakeAssembly failing = (config, data, backend, faults, removal) -> {
             throw new StartException("address in use");
         };
         assertThat(rehearse(failing)).isEqualTo(ExitCode.START_FAILED);
