@@ -11,6 +11,7 @@ import java.nio.ByteBuffer;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Base64;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
@@ -70,7 +71,7 @@ final class DecryptedValueCacheModelTest {
         }
         assertThat(Arrays.copyOf(plain, to)).isEqualTo(new byte[to]);
         assertThat(Arrays.copyOfRange(plain, to + length, plain.length)).isEqualTo(new byte[10 - to]);
-        return Arrays.toString(Arrays.copyOfRange(plain, to, to + length));
+        return Base64.getEncoder().encodeToString(Arrays.copyOfRange(plain, to, to + length));
     }
 
     /** Whether the value was kept; it is asked for without its ciphertext. */

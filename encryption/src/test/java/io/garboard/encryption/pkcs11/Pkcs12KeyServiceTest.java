@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
+import java.util.List;
 import java.util.Map;
 import javax.crypto.KeyGenerator;
 
@@ -73,8 +74,15 @@ final class Pkcs12KeyServiceTest extends KeyEncryptionServiceTck {
             KeyGenerator generator = KeyGenerator.getInstance("AES");
             generator.init(256);
             newest++;
-            store.setKeyEntry("garboard-" + newest, generator.generateKey(), PIN.toCharArray(), null);
-            save();
+            // The service opens the file on every call, and the JDK's default is 10,000 iterations for each of these.
+            List<String> counts = List.of("keystore.pkcs12.keyPbeIterationCount", "keystore.pkcs12.macIterationCount");
+            counts.forEach(count -> System.setProperty(count, "2"));
+            try {
+                store.setKeyEntry("garboard-" + newest, generator.generateKey(), PIN.toCharArray(), null);
+                save();
+            } finally {
+                counts.forEach(System::clearProperty);
+            }
         }
 
         private void save() throws IOException, GeneralSecurityException {

@@ -13,7 +13,9 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
+import java.security.KeyStore;
 import java.time.Instant;
+import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -159,7 +161,7 @@ class S3StoreTest extends BackupStoreTck {
         }
     }
 
-    static void createCertificate(Path keyStore, Path certificate) throws IOException, InterruptedException {
+    static void createCertificate(Path keyStore, Path certificate) throws Exception {
         keytool(
                 "-genkeypair",
                 "-alias",
@@ -172,22 +174,20 @@ class S3StoreTest extends BackupStoreTck {
                 "san=ip:127.0.0.1",
                 "-keystore",
                 keyStore.toString());
-        keytool(
-                "-exportcert",
-                "-rfc",
-                "-alias",
-                "s3",
-                "-file",
-                certificate.toString(),
-                "-keystore",
-                keyStore.toString());
+        byte[] encoded = KeyStore.getInstance(keyStore.toFile(), "changeit".toCharArray())
+                .getCertificate("s3")
+                .getEncoded();
+        Files.writeString(
+                certificate,
+                "-----BEGIN CERTIFICATE-----\n" + Base64.getMimeEncoder().encodeToString(encoded)
+                        + "\n-----END CERTIFICATE-----\n");
     }
 
     private static void keytool(String... arguments) throws IOException, InterruptedException {
         ProcessBuilder keytool = new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "keytool").toString());
         keytool.command().addAll(List.of(arguments));
-        keytool.command().addAll(List.of("-storepass", "changeit"));
+        keytool.command().addAll(List.of("-storepass", "changeit", "-J-XX:TieredStopAtLevel=1"));
         assertThat(keytool.redirectErrorStream(true)
                         .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                         .start()

@@ -22,6 +22,7 @@ final class ReferenceFile {
     private static final int END = 2;
     private static final int NAMES_AND_FRAME_BYTES = 1 << 16;
     private static final int RESERVE_STEP_BYTES = 1 << 16;
+    private static final int WRITE_BYTES = 1 << 16;
 
     private final Path file;
     private final Defect defect;
@@ -60,7 +61,9 @@ final class ReferenceFile {
             for (var table : state.tables().entrySet()) {
                 for (var row : table.getValue().entrySet()) {
                     writeRow(rows, table.getKey(), row.getKey(), row.getValue());
-                    flush(buffer, out, checksum);
+                    if (buffer.size() >= WRITE_BYTES) {
+                        flush(buffer, out, checksum);
+                    }
                 }
             }
             rows.write(END);
@@ -111,11 +114,12 @@ final class ReferenceFile {
             }
             throw damaged();
         }
+        long fileBytes = sizeBytes();
         int mark;
         while ((mark = in.read()) == ROW) {
             String table = in.readUTF();
-            byte[] key = readBytes(in);
-            state.put(table, key, readBytes(in));
+            byte[] key = readBytes(in, fileBytes);
+            state.put(table, key, readBytes(in, fileBytes));
         }
         if (mark == -1) {
             throw new java.io.EOFException();
@@ -128,9 +132,9 @@ final class ReferenceFile {
         }
     }
 
-    private byte[] readBytes(DataInputStream in) throws IOException, StorageException {
+    private byte[] readBytes(DataInputStream in, long fileBytes) throws IOException, StorageException {
         int length = in.readInt();
-        if (length < 0 || length > sizeBytes()) {
+        if (length < 0 || length > fileBytes) {
             throw damaged();
         }
         byte[] bytes = in.readNBytes(length);
