@@ -12,6 +12,8 @@ import javax.net.ssl.SSLException;
 /** Sentences for what went wrong on a connection. */
 final class ConnectionFailures {
 
+    static final String REFUSED = "connection refused";
+
     private ConnectionFailures() {}
 
     /** The cause behind the library's wrappers. */
@@ -38,7 +40,7 @@ final class ConnectionFailures {
         }
         String message = cause.getMessage();
         if (cause instanceof ConnectException && message != null && message.contains("refused")) {
-            return "connection refused";
+            return REFUSED;
         }
         if (cause instanceof UnknownHostException && message != null) {
             return message;

@@ -32,6 +32,9 @@ final class PeerLink implements PeerStream.Owner {
     private volatile String lastFailure = "";
     private boolean closed;
 
+    /** Whether the control stream has worked since the member was last reported as exited. */
+    private boolean wasRunning;
+
     PeerLink(PeerAddress address, PeerContext context) {
         this.memberId = address.memberId();
         this.urls = address.peerUrls();
@@ -110,6 +113,7 @@ final class PeerLink implements PeerStream.Owner {
         if (stream == control) {
             client = opened;
             connected = endpoint;
+            wasRunning = true;
         }
         streamsUp.add(kindOf(stream));
         if (streamsUp.size() == StreamKind.values().length) {
@@ -143,6 +147,10 @@ final class PeerLink implements PeerStream.Owner {
             context.handler().unreachable(memberId);
         }
         unsent.forEach(context.handler()::notSent);
+        if (stream == control && wasRunning && reason.equals(ConnectionFailures.REFUSED)) {
+            wasRunning = false;
+            context.handler().exited(memberId);
+        }
         if (!closed) {
             tell(wasUp, wasActive, refusal, reason);
         }

@@ -35,6 +35,7 @@ final class FakePeer implements PeerHandler {
     final BlockingQueue<Message> messages = new LinkedBlockingQueue<>();
     final BlockingQueue<Message> notSent = new LinkedBlockingQueue<>();
     final BlockingQueue<Long> unreachable = new LinkedBlockingQueue<>();
+    final BlockingQueue<Long> exited = new LinkedBlockingQueue<>();
     final BlockingQueue<Long> removedBy = new LinkedBlockingQueue<>();
     final Set<Long> removedIds = ConcurrentHashMap.newKeySet();
     final Set<Long> startedIds = ConcurrentHashMap.newKeySet();
@@ -64,6 +65,11 @@ final class FakePeer implements PeerHandler {
     @Override
     public void unreachable(long memberId) {
         unreachable.add(memberId);
+    }
+
+    @Override
+    public void exited(long memberId) {
+        exited.add(memberId);
     }
 
     @Override

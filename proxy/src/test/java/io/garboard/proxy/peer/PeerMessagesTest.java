@@ -142,6 +142,14 @@ class PeerMessagesTest {
         }
     }
 
+    @Test
+    void aClosedConnectionAndARefusalMeanThatTheMemberExited() throws InterruptedException {
+        connect();
+        assertThat(one.handler.exited).isEmpty();
+        two.close();
+        assertThat(FakePeer.next(one.handler.exited)).isEqualTo(2);
+    }
+
     /** As etcd's member update: the same member, reached somewhere else from the next connection on. */
     @Test
     void aMemberThatMovedIsReachedAtItsNewUrl() throws InterruptedException {
@@ -149,6 +157,7 @@ class PeerMessagesTest {
         TestPeer.await("an attempt fails", () -> !one.network.lastFailure(2).isEmpty());
         one.knows(two);
         one.awaitActive(2);
+        assertThat(one.handler.exited).as("refused, but never seen running").isEmpty();
         TestPeer.await(
                 "the failure is forgotten", () -> one.network.lastFailure(2).isEmpty());
         Message message = new HeartbeatRequest(1, 2, 3, 4, 5);
