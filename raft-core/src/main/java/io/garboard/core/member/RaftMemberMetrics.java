@@ -55,7 +55,6 @@ final class RaftMemberMetrics implements MemberMetrics {
 
     @Override
     public long value(MemberMetric metric) {
-
         MvccCounters mvcc = state.store().counters();
         WatchCounters watch = state.hub().counters();
         Lessor.Counters leases = state.lessor().counters();

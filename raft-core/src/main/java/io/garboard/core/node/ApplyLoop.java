@@ -293,7 +293,6 @@ final class ApplyLoop {
 
     /** Ends everything that still waits. */
     private void abandon() {
-
         for (List<CommittedEntry> batch = committed.poll(); batch != null; batch = committed.poll()) {
             gathered.addAll(batch);
         }

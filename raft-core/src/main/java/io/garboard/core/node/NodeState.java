@@ -130,18 +130,15 @@ final class NodeState {
         private final NodeConfig config;
         private final NodeState state;
         private final RaftCore core;
-
         private final LongSupplier clock;
         private final Runnable leadershipChanged;
         private long lastLeaderId;
 
         /** @param leadershipChanged called when another leadership has been told */
         Publisher(NodeConfig config, NodeState state, RaftCore core, LongSupplier clock, Runnable leadershipChanged) {
-
             this.config = config;
             this.state = state;
             this.core = core;
-
             this.clock = clock;
             this.leadershipChanged = leadershipChanged;
             state.tickedNanos = clock.getAsLong();

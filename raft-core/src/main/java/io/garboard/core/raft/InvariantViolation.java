@@ -9,7 +9,6 @@ public final class InvariantViolation extends RuntimeException {
         super(message);
     }
 
-    /** Stays on in production: consensus that is wrong must stop, not go on. */
     /** For the hot path: the message is formatted only on failure. */
     static void check(boolean holds, String format, long number) {
         if (!holds) {
@@ -17,6 +16,7 @@ public final class InvariantViolation extends RuntimeException {
         }
     }
 
+    /** Stays on in production: consensus that is wrong must stop, not go on. */
     static void check(boolean holds, String message) {
         if (!holds) {
             throw new InvariantViolation(message);
