@@ -187,13 +187,15 @@ class ReplicationTest {
 
     @Test
     void commandsAreAppliedAheadOfTheDiskButAChangeOfMembershipIsNot() {
-        RaftCore core = follower().core();
+        CoreDriver member = follower();
+        RaftCore core = member.core();
         Entry change = new Entry(2, 1, EntryType.CONFIG, new byte[1]);
         core.step(new AppendRequest(2, 1, 1, 0, 0, List.of(entry(1, 1), change), 2));
         assertThat(core.ready(Long.MAX_VALUE).committed())
                 .extracting(Entry::index)
                 .containsExactly(1L);
         assertThat(core.durableIndex()).isZero();
+        member.log().append(List.of(entry(1, 1), change));
         core.persisted(2, 1);
         assertThat(core.hasCommitted()).isFalse();
         core.persistedCommit(2);

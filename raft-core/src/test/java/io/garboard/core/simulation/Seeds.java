@@ -13,6 +13,8 @@ final class Seeds {
 
     private static final int TAIL_LINES = 60;
 
+    private static final int PROGRESS_SEEDS = 500;
+
     private Seeds() {}
 
     /**
@@ -23,6 +25,7 @@ final class Seeds {
     static List<String> run(long first, int count, long runNanos, int threads, boolean traced, Tally tally) {
         quiet();
         AtomicLong next = new AtomicLong(first);
+        AtomicLong finished = new AtomicLong();
         ConcurrentSkipListMap<Long, String> failures = new ConcurrentSkipListMap<>();
         List<Thread> workers = IntStream.range(0, threads)
                 .mapToObj(number -> new Thread(
@@ -33,6 +36,10 @@ final class Seeds {
                                 String failure = run(seed, runNanos, traced ? System.out : null, tally);
                                 if (!failure.isEmpty()) {
                                     failures.put(seed, failure);
+                                }
+                                long done = finished.incrementAndGet();
+                                if (done % PROGRESS_SEEDS == 0) {
+                                    System.err.printf("%d of %d seeds, failed: %s%n", done, count, failures.keySet());
                                 }
                             }
                         },

@@ -6,10 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.garboard.core.raft.Membership;
 import io.garboard.core.storage.Tables;
 import io.garboard.core.wal.DiskFile;
-import io.garboard.core.wal.FaultDisk;
+import io.garboard.core.wal.FileDisk;
 import io.garboard.spi.storage.Table;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -17,22 +18,26 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class SnapshotFileTest {
 
-    private static final Path PATH = Path.of("/disk/file.snap");
     private static final SnapshotMetadata METADATA =
             new SnapshotMetadata(1, -2, 3, 1000, 7, new Membership(List.of(5L, -1L), List.of(9L)));
+
+    @TempDir
+    Path directory;
 
     /** A row as text, so that rows can be compared. */
     private static String text(Table table, byte[] key, byte[] value) {
         return table.name() + ' ' + Arrays.toString(key) + ' ' + Arrays.hashCode(value) + ' ' + value.length;
     }
 
-    private static byte[] write(List<String> expected, SplittableRandom random, int rowsMax, int valueBytesMax)
+    private byte[] write(List<String> expected, SplittableRandom random, int rowsMax, int valueBytesMax)
             throws IOException {
-        FaultDisk disk = new FaultDisk();
-        try (DiskFile file = disk.create(PATH)) {
+        Path path = directory.resolve("file.snap");
+        Files.deleteIfExists(path);
+        try (DiskFile file = new FileDisk().create(path)) {
             SnapshotWriter writer = new SnapshotWriter(file, METADATA);
             for (Table table : Tables.ALL) {
                 writer.table(table);
