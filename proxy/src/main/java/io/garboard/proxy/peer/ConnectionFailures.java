@@ -1,10 +1,11 @@
 package io.garboard.proxy.peer;
 
-import com.linecorp.armeria.client.UnprocessedRequestException;
 import com.linecorp.armeria.common.ClosedSessionException;
 import com.linecorp.armeria.common.stream.ClosedStreamException;
+import io.netty.handler.codec.DecoderException;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
+import java.nio.channels.ClosedChannelException;
 import java.security.GeneralSecurityException;
 import java.util.concurrent.CompletionException;
 import javax.net.ssl.SSLException;
@@ -27,7 +28,7 @@ final class ConnectionFailures {
 
     /** What is wrong with a certificate is said by the innermost cause alone. */
     private static boolean isWrapper(Throwable failure) {
-        return failure instanceof UnprocessedRequestException
+        return failure instanceof DecoderException
                 || failure instanceof CompletionException
                 || failure instanceof SSLException
                 || failure instanceof GeneralSecurityException;
@@ -35,7 +36,9 @@ final class ConnectionFailures {
 
     static String text(Throwable failure) {
         Throwable cause = root(failure);
-        if (cause instanceof ClosedSessionException || cause instanceof ClosedStreamException) {
+        if (cause instanceof ClosedSessionException
+                || cause instanceof ClosedStreamException
+                || cause instanceof ClosedChannelException) {
             return "the connection was closed";
         }
         String message = cause.getMessage();

@@ -45,9 +45,6 @@ public final class HttpPeerNetwork implements PeerNetwork {
     private final ScheduledExecutorService timer;
     private @Nullable PeerListeners listeners;
     private volatile @Nullable Running running;
-    /** Whether members have been named: first by the thread that starts the member, which may wait for the library. */
-    private volatile boolean told;
-
     private boolean closed;
 
     /**
@@ -109,10 +106,6 @@ public final class HttpPeerNetwork implements PeerNetwork {
     public void members(List<PeerAddress> others) {
         Running now = running;
         if (now != null) {
-            if (!others.isEmpty() && !told) {
-                clients.prepare();
-            }
-            told = true;
             now.links().members(others);
             now.streams().checkMembers();
         }

@@ -1,6 +1,5 @@
 package io.garboard.proxy.peer;
 
-import com.linecorp.armeria.client.WebClient;
 import com.linecorp.armeria.common.HttpRequest;
 import io.garboard.core.peer.SnapshotCallback;
 import io.garboard.core.peer.SnapshotFile;
@@ -39,8 +38,8 @@ final class OutboundSnapshots {
 
     private void start(OutboundSnapshot send, long memberId, PeerEndpoint peer, SnapshotFile file) {
         EventLoop loop = context.clients().snapshotLoop();
-        WebClient client = PeerClients.client(peer, context.clients().snapshots());
-        var response = client.execute(
+        PeerConnection connection = context.clients().connect(peer, loop);
+        var response = connection.execute(
                 HttpRequest.of(OutboundSnapshot.headers(context.config(), memberId, file.header()), send));
         long stallMillis = STALL_SILENCES * context.config().timing().silenceMillis();
         var watch = loop.scheduleAtFixedRate(
@@ -54,6 +53,7 @@ final class OutboundSnapshots {
                 TimeUnit.MILLISECONDS);
         var unusedOutcome = response.whenComplete().whenComplete((unused, failure) -> {
             watch.cancel(false);
+            connection.close();
             underWay.remove(send);
         });
         response.subscribe(send, loop);

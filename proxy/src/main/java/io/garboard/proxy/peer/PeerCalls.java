@@ -1,11 +1,6 @@
 package io.garboard.proxy.peer;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import com.linecorp.armeria.client.RequestOptions;
-import com.linecorp.armeria.client.ResponseTimeoutException;
-import com.linecorp.armeria.client.ResponseTimeoutMode;
-import com.linecorp.armeria.client.UnprocessedRequestException;
-import com.linecorp.armeria.client.WebClient;
 import com.linecorp.armeria.common.AggregatedHttpResponse;
 import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpRequest;
@@ -14,8 +9,10 @@ import io.garboard.core.peer.PeerCallback;
 import io.garboard.core.peer.PeerFailure;
 import io.garboard.core.peer.wire.PeerRequest;
 import io.garboard.core.peer.wire.PeerResponse;
+import java.net.ConnectException;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -37,7 +34,7 @@ final class PeerCalls {
 
     void call(long memberId, PeerRequest request, long timeoutMillis, PeerCallback callback) {
         PeerLink link = links.find(memberId);
-        WebClient client = link == null ? null : link.client();
+        PeerConnection client = link == null ? null : link.client();
         AtomicInteger count = underWay.computeIfAbsent(memberId, id -> new AtomicInteger());
         if (client == null
                 || timeoutMillis <= 0
@@ -53,18 +50,11 @@ final class PeerCalls {
                 PeerProtocol.request(config.clusterId(), config.memberId(), memberId, PeerProtocol.CALL)
                         .build(),
                 HttpData.wrap(request.toByteArray()));
-        var unused = client.execute(
-                        http,
-                        RequestOptions.builder()
-                                .responseTimeoutMillis(timeoutMillis)
-                                .responseTimeoutMode(ResponseTimeoutMode.FROM_START)
-                                .build())
-                .aggregate()
-                .handle((response, failure) -> {
-                    count.decrementAndGet();
-                    answer(response, failure, callback);
-                    return null;
-                });
+        var unused = client.call(http, timeoutMillis).handle((response, failure) -> {
+            count.decrementAndGet();
+            answer(response, failure, callback);
+            return null;
+        });
     }
 
     private static void answer(
@@ -87,9 +77,10 @@ final class PeerCalls {
     }
 
     private static PeerFailure kindOf(@Nullable Throwable failure) {
-        if (failure instanceof UnprocessedRequestException) {
+        Throwable cause = failure == null ? null : ConnectionFailures.root(failure);
+        if (cause instanceof ConnectException) {
             return PeerFailure.UNREACHABLE;
         }
-        return failure instanceof ResponseTimeoutException ? PeerFailure.TIMEOUT : PeerFailure.CONNECTION_LOST;
+        return cause instanceof TimeoutException ? PeerFailure.TIMEOUT : PeerFailure.CONNECTION_LOST;
     }
 }

@@ -1,25 +1,28 @@
 package io.garboard.proxy.peer;
 
-import com.linecorp.armeria.client.Endpoint;
-import com.linecorp.armeria.common.SessionProtocol;
-import com.linecorp.armeria.common.util.DomainSocketAddress;
 import io.garboard.client.ListenUrl;
+import io.netty.channel.unix.DomainSocketAddress;
+import io.netty.util.NetUtil;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.IDN;
-import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.SocketAddress;
 import java.net.UnknownHostException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
+import org.jspecify.annotations.Nullable;
 
-/** One address of a peer URL. The endpoint keeps the URL's host name, which TLS verifies. */
-record PeerEndpoint(String url, SessionProtocol protocol, Endpoint endpoint) {
+/**
+ * One address of a peer URL.
+ *
+ * @param host the URL's, which TLS verifies; null for a unix socket
+ */
+record PeerEndpoint(String url, boolean isTls, @Nullable String host, SocketAddress address) {
 
     /** Never shut down: a lookup cannot be interrupted, and must not delay a member's stop. */
     private static final Executor LOOKUPS =
@@ -33,20 +36,17 @@ record PeerEndpoint(String url, SessionProtocol protocol, Endpoint endpoint) {
     private static List<PeerEndpoint> lookUp(String url) {
         // The membership API takes a user, a query and a fragment, as etcd's does. None says where to connect.
         ListenUrl parsed = ListenUrl.parse(url.replaceFirst("^(https?://)(?:[^?#]*@)?([^?#]*).*", "$1$2"));
-        SessionProtocol protocol = parsed.scheme().isTls() ? SessionProtocol.H2 : SessionProtocol.H2C;
+        boolean isTls = parsed.scheme().isTls();
         if (parsed.scheme().isUnix()) {
-            return List.of(new PeerEndpoint(
-                    url,
-                    protocol,
-                    DomainSocketAddress.of(Path.of(parsed.path())).asEndpoint()));
+            return List.of(new PeerEndpoint(url, isTls, null, new DomainSocketAddress(parsed.path())));
         }
         String host = IDN.toASCII(parsed.host().replace("%25", "%"));
-        // Endpoint.of refuses names that resolve, such as a container id that starts with a digit.
-        Endpoint named = Endpoint.unsafeCreate(host.replaceFirst("\\.$", ""), parsed.port());
+        // Certificates have neither a trailing dot nor an IPv6 zone.
+        String name = host.replaceFirst("\\.$|%.*", "");
         try {
             List<PeerEndpoint> found = new ArrayList<>();
             for (InetAddress address : InetAddress.getAllByName(host)) {
-                found.add(new PeerEndpoint(url, protocol, at(named, address)));
+                found.add(new PeerEndpoint(url, isTls, name, new InetSocketAddress(address, parsed.port())));
             }
             return found;
         } catch (UnknownHostException e) {
@@ -55,12 +55,9 @@ record PeerEndpoint(String url, SessionProtocol protocol, Endpoint endpoint) {
         }
     }
 
-    private static Endpoint at(Endpoint named, InetAddress address) throws UnknownHostException {
-        if (address instanceof Inet6Address scoped && scoped.getScopeId() != 0) {
-            // Only an endpoint that is made of a socket address keeps the zone.
-            return Endpoint.of(new InetSocketAddress(
-                    Inet6Address.getByAddress(named.host(), scoped.getAddress(), scoped.getScopeId()), named.port()));
-        }
-        return named.withInetAddress(address);
+    String authority() {
+        return host != null && address instanceof InetSocketAddress inet
+                ? NetUtil.toSocketAddressString(host, inet.getPort())
+                : "localhost";
     }
 }

@@ -1,6 +1,5 @@
 package io.garboard.proxy.peer;
 
-import com.linecorp.armeria.client.WebClient;
 import com.linecorp.armeria.common.HttpStatus;
 import io.garboard.core.peer.PeerAddress;
 import io.garboard.core.raft.Message;
@@ -26,7 +25,7 @@ final class PeerLink implements PeerStream.Owner {
     private final PeerStream bulk;
     private final Set<StreamKind> streamsUp = EnumSet.noneOf(StreamKind.class);
     private List<String> urls;
-    private volatile @Nullable WebClient client;
+    private volatile @Nullable PeerConnection client;
     private volatile @Nullable PeerEndpoint connected;
     private volatile long activeSinceNanos;
     private volatile String lastFailure = "";
@@ -77,7 +76,7 @@ final class PeerLink implements PeerStream.Owner {
 
     /** Where calls go; null while the control stream is down. */
     @Nullable
-    WebClient client() {
+    PeerConnection client() {
         return client;
     }
 
@@ -109,7 +108,7 @@ final class PeerLink implements PeerStream.Owner {
     }
 
     @Override
-    public void up(PeerStream stream, WebClient opened, PeerEndpoint endpoint) {
+    public void up(PeerStream stream, PeerConnection opened, PeerEndpoint endpoint) {
         if (stream == control) {
             client = opened;
             connected = endpoint;

@@ -1,6 +1,5 @@
 package io.garboard.proxy.peer;
 
-import com.linecorp.armeria.client.WebClient;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.RequestHeaders;
@@ -34,7 +33,7 @@ final class PeerStream implements StreamRequest.Owner {
     /** Told of the stream's ups and downs. */
     interface Owner {
         /** The stream works. */
-        void up(PeerStream stream, WebClient client, PeerEndpoint endpoint);
+        void up(PeerStream stream, PeerConnection connection, PeerEndpoint endpoint);
 
         /**
          * The stream does not work any more, or still not.
@@ -62,7 +61,7 @@ final class PeerStream implements StreamRequest.Owner {
     private final AtomicBoolean idle = new AtomicBoolean();
 
     private @Nullable StreamRequest request;
-    private @Nullable WebClient client;
+    private @Nullable PeerConnection connection;
     private @Nullable PeerEndpoint endpoint;
     private @Nullable Future<?> timer;
     private boolean up;
@@ -123,26 +122,21 @@ final class PeerStream implements StreamRequest.Owner {
         endpoint = address;
         StreamRequest attempt = new StreamRequest(this);
         request = attempt;
-        try {
-            WebClient opened = PeerClients.client(address, context.clients().stream(kind));
-            client = opened;
-            PeerConfig config = context.config();
-            HttpRequest http = HttpRequest.of(headers(config), attempt);
-            // Once for the connection, once for the answer.
-            long patienceMillis = 2 * config.timing().connectMillis();
-            timer = loop.schedule(
-                    () -> attempt.abort("no answer to the handshake within " + patienceMillis + " ms"),
-                    patienceMillis,
-                    TimeUnit.MILLISECONDS);
-            opened.execute(http).subscribe(attempt.response(), loop);
-        } catch (IllegalArgumentException e) {
-            attempt.abort(String.valueOf(e.getMessage()));
-        }
+        PeerConnection opened = context.clients().connect(address, loop);
+        connection = opened;
+        PeerConfig config = context.config();
+        // Once for the connection, once for the answer.
+        long patienceMillis = 2 * config.timing().connectMillis();
+        timer = loop.schedule(
+                () -> attempt.abort("no answer to the handshake within " + patienceMillis + " ms"),
+                patienceMillis,
+                TimeUnit.MILLISECONDS);
+        opened.execute(HttpRequest.of(headers(config), attempt)).subscribe(attempt.response(), loop);
     }
 
     private RequestHeaders headers(PeerConfig config) {
         RequestHeadersBuilder builder =
-                PeerProtocol.stream(config.clusterId(), config.memberId(), memberId, kind.path());
+                PeerProtocol.request(config.clusterId(), config.memberId(), memberId, kind.path());
         for (ClusterMember member : context.handler().clusterMembers()) {
             if (member.id() == config.memberId()) {
                 builder.add(PeerProtocol.PEER_URLS, String.join(",", member.peerUrls()));
@@ -169,7 +163,7 @@ final class PeerStream implements StreamRequest.Owner {
         cancelTimer();
         probeOpen = false;
         queue.open();
-        WebClient opened = client;
+        PeerConnection opened = connection;
         if (opened != null && endpoint != null) {
             owner.up(this, opened, endpoint);
         }
@@ -257,7 +251,10 @@ final class PeerStream implements StreamRequest.Owner {
         boolean wasUp = up;
         up = false;
         request = null;
-        client = null;
+        if (connection != null) {
+            connection.close();
+            connection = null;
+        }
         probeDue = false;
         idle.set(false);
         cancelTimer();

@@ -1,26 +1,20 @@
 package io.garboard.proxy.peer;
 
-import com.linecorp.armeria.client.ClientFactory;
-import com.linecorp.armeria.client.RequestOptions;
-import com.linecorp.armeria.client.ResponseTimeoutMode;
 import com.linecorp.armeria.common.AggregatedHttpResponse;
 import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpStatus;
-import com.linecorp.armeria.common.util.EventLoopGroups;
 import io.garboard.core.membership.ClusterMemberJson;
 import io.garboard.core.peer.PeerDirectory;
 import io.garboard.core.peer.PeerDirectory.RemoteCluster;
 import io.garboard.proxy.tls.PeerTls;
 import io.garboard.proxy.tls.PeerTlsConfig;
-import io.netty.channel.EventLoopGroup;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Asks members on their peer ports, over connections that are made for it and closed afterwards. Thread-safe. */
@@ -38,15 +32,13 @@ public final class RemoteMembers implements PeerDirectory {
 
     @Override
     public RemoteCluster ask(List<String> peerUrls, long timeoutMillisEach) throws IOException {
-        PeerTls loaded = tls == null ? null : new PeerTls(tls);
-        EventLoopGroup loop = EventLoopGroups.newEventLoopGroup(1, "garboard-peer-directory", true);
+        PeerClients clients = new PeerClients(PeerConfig.Timing.DEFAULT, tls == null ? null : new PeerTls(tls));
         List<String> failures = new ArrayList<>();
-        ClientFactory factory = PeerClients.factory(PeerConfig.Timing.DEFAULT, loaded, loop);
         try {
             for (String url : peerUrls) {
                 for (PeerEndpoint peer : resolve(url, timeoutMillisEach, failures)) {
                     try {
-                        return askOne(peer, factory, timeoutMillisEach);
+                        return askOne(clients.connect(peer, clients.loop()), timeoutMillisEach);
                     } catch (EtcdPeerException e) {
                         throw e;
                     } catch (IOException | IllegalArgumentException | CompletionException e) {
@@ -55,7 +47,7 @@ public final class RemoteMembers implements PeerDirectory {
                 }
             }
         } finally {
-            PeerClients.close(Stream.of(factory), loop);
+            clients.close();
         }
         String reasons = String.join("; ", failures);
         // Over TLS, etcd's peer port closes an HTTP/2 connection without an answer.
@@ -86,16 +78,9 @@ public final class RemoteMembers implements PeerDirectory {
         }
     }
 
-    private static RemoteCluster askOne(PeerEndpoint peer, ClientFactory factory, long timeoutMillis)
-            throws IOException {
-        AggregatedHttpResponse response = PeerClients.client(peer, factory)
-                .execute(
-                        HttpRequest.of(HttpMethod.GET, PeerProtocol.MEMBERS),
-                        RequestOptions.builder()
-                                .responseTimeoutMillis(timeoutMillis)
-                                .responseTimeoutMode(ResponseTimeoutMode.FROM_START)
-                                .build())
-                .aggregate()
+    private static RemoteCluster askOne(PeerConnection connection, long timeoutMillis) throws IOException {
+        AggregatedHttpResponse response = connection
+                .call(HttpRequest.of(HttpMethod.GET, PeerProtocol.MEMBERS), timeoutMillis)
                 .join();
         // etcd's peer port takes all HTTP/2 for gRPC.
         if (response.status().equals(HttpStatus.UNSUPPORTED_MEDIA_TYPE)) {

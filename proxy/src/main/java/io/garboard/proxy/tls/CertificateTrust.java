@@ -109,7 +109,7 @@ final class CertificateTrust extends X509ExtendedTrustManager implements Resumab
     public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
             throws CertificateException {
         resumeServerTrusted(chain, engine);
-        // Armeria would resume a TLS 1.2 session without asking here. For TLS 1.3 see TlsEngine.
+        // A TLS 1.2 session would be resumed without asking here. For TLS 1.3 see TlsEngine.
         engine.getHandshakeSession().invalidate();
     }
 

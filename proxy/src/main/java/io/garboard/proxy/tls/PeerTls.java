@@ -1,12 +1,13 @@
 package io.garboard.proxy.tls;
 
-import com.linecorp.armeria.client.ClientFactoryBuilder;
 import com.linecorp.armeria.server.ServerBuilder;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
+import org.jspecify.annotations.Nullable;
 
 /** Both sides of TLS between members, with files that are read again while running. Thread-safe. */
 public final class PeerTls {
@@ -40,9 +41,18 @@ public final class PeerTls {
         server.configure(builder);
     }
 
-    /** Applies this to all TLS connections that a factory makes. */
-    public void configure(ClientFactoryBuilder builder) {
-        client.configure(builder, config.verifyServers());
+    /**
+     * For one outgoing connection.
+     *
+     * @param tls null for the system's CAs and no certificate
+     * @param host what the server's certificate must name; null for a unix socket
+     */
+    public static SslContext clientContext(@Nullable PeerTls tls, @Nullable String host) throws IOException {
+        if (tls != null) {
+            return tls.client.clientContext(host, tls.config.verifyServers());
+        }
+        TlsConfig none = TlsConfig.of(TlsConfig.NO_FILE, TlsConfig.NO_FILE);
+        return new ReloadingTls(none, AllowedNames.ANY, false, InstantSource.system()).clientContext(host, true);
     }
 
     /** Looks at the files every few seconds until the result is cancelled. */

@@ -1,8 +1,5 @@
 package io.garboard.proxy.tls;
 
-import com.linecorp.armeria.client.ClientFactoryBuilder;
-import com.linecorp.armeria.client.ClientTlsConfig;
-import com.linecorp.armeria.client.ClientTlsConfigBuilder;
 import com.linecorp.armeria.common.TlsKeyPair;
 import com.linecorp.armeria.common.TlsProvider;
 import com.linecorp.armeria.server.ServerBuilder;
@@ -155,24 +152,6 @@ public final class ReloadingTls implements TlsProvider {
     }
 
     /**
-     * Applies this to all TLS connections that a factory makes.
-     *
-     * @param verify whether servers must show a certificate that is trusted and issued to the host that was called
-     */
-    @SuppressWarnings("deprecation") // as above
-    void configure(ClientFactoryBuilder factory, boolean verify) {
-        ClientTlsConfigBuilder tls =
-                ClientTlsConfig.builder().tlsCustomizer(context -> customizeClient(context, null, verify));
-        if (!verify) {
-            tls.tlsNoVerify();
-        }
-        if (!config.cipherSuites().isEmpty()) {
-            tls.allowsUnsafeCiphers(true);
-        }
-        factory.tlsProvider(this, tls.build());
-    }
-
-    /**
      * For HTTP/2 connections to servers, which must show a certificate that is trusted and issued to the host that was
      * called. Made anew for each connection, it has the newest files.
      */
@@ -183,17 +162,13 @@ public final class ReloadingTls implements TlsProvider {
                         SelectorFailureBehavior.NO_ADVERTISE,
                         SelectedListenerFailureBehavior.ACCEPT,
                         ApplicationProtocolNames.HTTP_2));
-        customizeClient(context, host, verify);
-        return context.build();
-    }
-
-    private void customizeClient(SslContextBuilder context, @Nullable String host, boolean verify) {
         TlsEngine.client(context, config, shown());
         if (verify) {
             context.trustManager(trust(host));
         } else {
             context.trustManager(InsecureTrustManagerFactory.INSTANCE);
         }
+        return context.build();
     }
 
     private CertificateTrust trust(@Nullable String serverName) {

@@ -4,20 +4,19 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.linecorp.armeria.client.ClientFactory;
-import com.linecorp.armeria.client.ClientFactoryBuilder;
-import com.linecorp.armeria.client.WebClient;
-import com.linecorp.armeria.common.HttpData;
-import com.linecorp.armeria.common.HttpMethod;
-import com.linecorp.armeria.common.HttpRequest;
+import com.linecorp.armeria.common.CommonPools;
+import com.linecorp.armeria.common.Flags;
 import com.linecorp.armeria.common.HttpResponse;
-import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.TlsKeyPair;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.netty.bootstrap.Bootstrap;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.channel.Channel;
+import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -157,26 +156,29 @@ class ResumedSessionTest {
     void aServerIsVerifiedAgain(Loss loss) throws Exception {
         Server server = serve(load(true, InstantSource.system()));
         ReloadingTls tls = load(false, now::get);
-        ClientFactoryBuilder builder = ClientFactory.builder();
-        tls.configure(builder, true);
-        try (ClientFactory factory = builder.build()) {
-            WebClient client = WebClient.builder("h1://127.0.0.1:" + server.activeLocalPort())
-                    .factory(factory)
-                    .build();
-            // An unfinished request keeps its connection, and so the session cache, in use.
-            var unfinished = HttpRequest.streaming(HttpMethod.POST, "/");
-            client.prepare()
-                    .post("/")
-                    .content(MediaType.PLAIN_TEXT, unfinished.map(HttpData.class::cast))
-                    .requestAutoAbortDelayMillis(-1)
-                    .execute()
-                    .aggregate()
-                    .join();
+        try {
+            handshake(tls, server);
             lose(loss, tls);
-            assertThatThrownBy(() -> client.get("/").aggregate().join())
-                    .hasRootCauseInstanceOf(CertificateException.class);
+            assertThatThrownBy(() -> handshake(tls, server)).hasRootCauseInstanceOf(CertificateException.class);
         } finally {
             var unused = server.closeAsync();
+        }
+    }
+
+    private static void handshake(ReloadingTls tls, Server server) throws Exception {
+        int port = server.activeLocalPort();
+        SslHandler ssl = tls.clientContext("127.0.0.1", true).newHandler(ByteBufAllocator.DEFAULT, "127.0.0.1", port);
+        Channel channel = new Bootstrap()
+                .group(CommonPools.workerGroup())
+                .channel(Flags.transportType().socketChannelType())
+                .handler(ssl)
+                .connect("127.0.0.1", port)
+                .sync()
+                .channel();
+        try {
+            ssl.handshakeFuture().get();
+        } finally {
+            channel.close().sync();
         }
     }
 

@@ -1,0 +1,136 @@
+package io.garboard.proxy.peer;
+
+import com.linecorp.armeria.common.HttpData;
+import com.linecorp.armeria.common.HttpObject;
+import com.linecorp.armeria.common.HttpRequest;
+import com.linecorp.armeria.common.HttpResponseWriter;
+import com.linecorp.armeria.common.ResponseHeaders;
+import com.linecorp.armeria.common.ResponseHeadersBuilder;
+import com.linecorp.armeria.common.stream.SubscriptionOption;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.handler.codec.http2.DefaultHttp2DataFrame;
+import io.netty.handler.codec.http2.DefaultHttp2Headers;
+import io.netty.handler.codec.http2.DefaultHttp2HeadersFrame;
+import io.netty.handler.codec.http2.Http2DataFrame;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2HeadersFrame;
+import java.util.Objects;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.reactivestreams.Subscriber;
+import org.reactivestreams.Subscription;
+
+/** One request and its response, on a stream of a {@link PeerConnection}. Confined to that connection's event loop. */
+final class PeerExchange extends SimpleChannelInboundHandler<Object> {
+
+    private final PeerEndpoint peer;
+    private final HttpRequest request;
+    private final HttpResponseWriter response;
+    private final Supplier<Throwable> connectionFailure;
+
+    PeerExchange(
+            PeerEndpoint peer,
+            HttpRequest request,
+            HttpResponseWriter response,
+            Supplier<Throwable> connectionFailure) {
+        this.peer = peer;
+        this.request = request;
+        this.response = response;
+        this.connectionFailure = connectionFailure;
+    }
+
+    /** Does nothing to a response that is complete. */
+    void fail(Throwable cause) {
+        response.close(cause);
+        request.abort();
+    }
+
+    @Override
+    public void channelActive(ChannelHandlerContext context) {
+        Channel stream = context.channel();
+        var unusedEnd = response.whenComplete().whenComplete((done, error) -> stream.close());
+        Http2Headers headers = new DefaultHttp2Headers()
+                .scheme(peer.isTls() ? "https" : "http")
+                .authority(peer.authority());
+        request.headers().forEach((name, value) -> headers.add(name, value));
+        var unused = stream.writeAndFlush(new DefaultHttp2HeadersFrame(headers)).addListener(sent -> {
+            if (!sent.isSuccess()) {
+                // Such as when the stream ids have run out: only a new connection helps.
+                stream.parent().pipeline().fireExceptionCaught(sent.cause());
+            }
+        });
+        request.subscribe(new Body(stream), stream.eventLoop(), SubscriptionOption.WITH_POOLED_OBJECTS);
+    }
+
+    @Override
+    protected void channelRead0(ChannelHandlerContext context, Object frame) {
+        boolean last = false;
+        if (frame instanceof Http2HeadersFrame head) {
+            if (head.headers().status() != null) {
+                ResponseHeadersBuilder headers = ResponseHeaders.builder();
+                head.headers()
+                        .forEach(header ->
+                                headers.add(header.getKey(), header.getValue().toString()));
+                var unused = response.tryWrite(headers.build());
+            }
+            last = head.isEndStream();
+        } else if (frame instanceof Http2DataFrame data) {
+            var unused = response.tryWrite(HttpData.wrap(ByteBufUtil.getBytes(data.content())));
+            last = data.isEndStream();
+        }
+        if (last) {
+            response.close();
+        }
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext context) {
+        fail(connectionFailure.get());
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+        fail(cause);
+    }
+
+    /** Asks for the next piece once the last one is in the socket. */
+    private final class Body implements Subscriber<HttpObject> {
+        private final Channel stream;
+        private @Nullable Subscription subscription;
+
+        Body(Channel stream) {
+            this.stream = stream;
+        }
+
+        @Override
+        public void onSubscribe(Subscription source) {
+            subscription = source;
+            source.request(1);
+        }
+
+        @Override
+        public void onNext(HttpObject piece) {
+            ChannelFuture writing = stream.writeAndFlush(new DefaultHttp2DataFrame(((HttpData) piece).byteBuf()));
+            // A write fails only with its stream, which ends the response.
+            writing.addListener(written -> {
+                if (written.isSuccess()) {
+                    Objects.requireNonNull(subscription).request(1);
+                }
+            });
+        }
+
+        @Override
+        public void onError(Throwable cause) {
+            response.close(cause);
+        }
+
+        @Override
+        public void onComplete() {
+            var unused = stream.writeAndFlush(new DefaultHttp2DataFrame(true));
+        }
+    }
+}
