@@ -3,6 +3,7 @@ package io.garboard.core.member;
 import io.garboard.core.membership.CommandFormat;
 import io.garboard.core.node.RaftNode;
 import io.garboard.core.peer.PeerNetwork;
+import io.garboard.core.service.MemberSoftware;
 import io.garboard.core.task.MemberThreads;
 import io.garboard.core.wal.Disk;
 import io.garboard.core.wal.FileDisk;
@@ -23,6 +24,7 @@ import java.util.random.RandomGenerator;
  * @param network the way to the other members; started and closed with the member
  * @param removal hears that the member was removed from its cluster
  * @param commands which ones this release knows
+ * @param software what the member tells the others that it runs
  */
 public record MemberEnvironment(
         MemberThreads threads,
@@ -33,7 +35,22 @@ public record MemberEnvironment(
         LongSupplier wallClock,
         PeerNetwork network,
         RemovalListener removal,
-        CommandFormat commands) {
+        CommandFormat commands,
+        MemberSoftware software) {
+
+    /** For a member that does not know what it runs. */
+    public MemberEnvironment(
+            MemberThreads threads,
+            LongSupplier nanoClock,
+            RandomGenerator random,
+            Disk disk,
+            RaftNode.Starter nodes,
+            LongSupplier wallClock,
+            PeerNetwork network,
+            RemovalListener removal,
+            CommandFormat commands) {
+        this(threads, nanoClock, random, disk, nodes, wallClock, network, removal, commands, MemberSoftware.UNKNOWN);
+    }
 
     /** For a member that is alone. */
     public MemberEnvironment(
@@ -53,7 +70,12 @@ public record MemberEnvironment(
     /** The same with others to talk to. */
     public MemberEnvironment with(PeerNetwork others, RemovalListener removalListener) {
         return new MemberEnvironment(
-                threads, nanoClock, random, disk, nodes, wallClock, others, removalListener, commands);
+                threads, nanoClock, random, disk, nodes, wallClock, others, removalListener, commands, software);
+    }
+
+    public MemberEnvironment running(MemberSoftware own) {
+        return new MemberEnvironment(
+                threads, nanoClock, random, disk, nodes, wallClock, network, removal, commands, own);
     }
 
     /** Real threads, the real clock and the real file system. */

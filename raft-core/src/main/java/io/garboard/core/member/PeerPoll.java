@@ -7,6 +7,9 @@ import io.garboard.core.peer.PeerNetwork;
 import io.garboard.core.peer.wire.PeerRequest;
 import io.garboard.core.peer.wire.PeerResponse;
 import io.garboard.core.peer.wire.PeerStatusRequest;
+import io.garboard.core.peer.wire.PeerVersionRequest;
+import io.garboard.core.peer.wire.PeerVersionResponse;
+import io.garboard.core.service.MemberSoftware;
 import io.garboard.etcd.rpc.StatusResponse;
 import java.util.HashMap;
 import java.util.List;
@@ -67,6 +70,28 @@ final class PeerPoll {
             Map<Long, StatusResponse> statuses = new HashMap<>();
             answers.forEach((id, answer) -> statuses.put(id, answer.getStatus()));
             done.accept(statuses);
+        });
+    }
+
+    /** Asks all but {@code self} what they run, and adds {@code own}. */
+    static void askForSoftware(
+            PeerNetwork network,
+            List<ClusterMember> members,
+            long self,
+            MemberSoftware own,
+            Consumer<Map<Long, MemberSoftware>> done) {
+        List<ClusterMember> others =
+                members.stream().filter(member -> member.id() != self).toList();
+        PeerRequest question = PeerRequest.newBuilder()
+                .setVersion(PeerVersionRequest.getDefaultInstance())
+                .build();
+        ask(network, others, question, STATUS_MILLIS, answers -> {
+            Map<Long, MemberSoftware> all = new HashMap<>(Map.of(self, own));
+            answers.forEach((id, answer) -> {
+                PeerVersionResponse told = answer.getVersion();
+                all.put(id, new MemberSoftware(told.getGarboardVersion(), told.getEngine()));
+            });
+            done.accept(all);
         });
     }
 

@@ -19,6 +19,7 @@ import io.garboard.core.peer.wire.PeerRequest;
 import io.garboard.core.peer.wire.PeerResponse;
 import io.garboard.core.peer.wire.PeerVersionResponse;
 import io.garboard.core.raft.Message;
+import io.garboard.core.service.MemberSoftware;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
 import io.garboard.etcd.rpc.StatusRequest;
@@ -38,6 +39,7 @@ final class PeerRequestHandler implements PeerHandler {
     private final MemberSnapshots snapshots;
     private final int foundingEntries;
     private final int knownFormat;
+    private final MemberSoftware software;
     private final LongAdder heartbeatSendFailures = new LongAdder();
 
     PeerRequestHandler(
@@ -48,7 +50,9 @@ final class PeerRequestHandler implements PeerHandler {
             MemberRemoval removal,
             MemberSnapshots snapshots,
             int foundingEntries,
-            int knownFormat) {
+            int knownFormat,
+            MemberSoftware software) {
+        this.software = software;
         this.knownFormat = knownFormat;
         this.node = node;
         this.cluster = cluster;
@@ -207,6 +211,8 @@ final class PeerRequestHandler implements PeerHandler {
                 .setVersion(PeerVersionResponse.newBuilder()
                         .setServer(EtcdVersion.SERVER)
                         .setCluster(cluster.clusterVersion())
+                        .setGarboardVersion(software.version())
+                        .setEngine(software.engine())
                         .setCommandFormat(knownFormat))
                 .build();
     }

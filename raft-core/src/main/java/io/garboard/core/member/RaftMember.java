@@ -18,6 +18,7 @@ import io.garboard.core.service.LeaseService;
 import io.garboard.core.service.MaintenanceService;
 import io.garboard.core.service.Member;
 import io.garboard.core.service.MemberMetrics;
+import io.garboard.core.service.MemberSoftware;
 import io.garboard.core.service.WatchService;
 import io.garboard.core.snapshot.SnapshotIdentity;
 import io.garboard.core.storage.BufferedStorage;
@@ -29,7 +30,9 @@ import io.garboard.spi.storage.StateMachineStorage;
 import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,6 +46,7 @@ public final class RaftMember implements Member, AutoCloseable {
     private final ReplicatedState machine;
     private final Scheduler scheduler;
     private final PeerNetwork network;
+    private final MemberSoftware software;
     private final MemberRemoval removal;
     private final PeerAddresses addresses;
     private final MemberSnapshots snapshots;
@@ -145,6 +149,7 @@ public final class RaftMember implements Member, AutoCloseable {
         state = MemberState.open(config, environment, engines.engine(), observers, faults);
         scheduler = new Scheduler(environment);
         network = environment.network();
+        software = environment.software();
         removal = new MemberRemoval(self, state.members(), scheduler, environment.removal());
         addresses = new PeerAddresses(network, state.members(), self, config.cluster());
         addresses.refresh();
@@ -196,7 +201,8 @@ public final class RaftMember implements Member, AutoCloseable {
                 removal,
                 snapshots,
                 founding.size(),
-                environment.commands().known());
+                environment.commands().known(),
+                software);
         scrub = new EngineScrub(state.storage(), state.store().hasReadAllRows(), damage -> {
             engines.failed(damage);
             if (engines.isReplaceable()) {
@@ -339,6 +345,11 @@ public final class RaftMember implements Member, AutoCloseable {
     @Override
     public String clusterVersion() {
         return state.members().clusterVersion();
+    }
+
+    @Override
+    public void softwareOfAll(Consumer<Map<Long, MemberSoftware>> done) {
+        PeerPoll.askForSoftware(network, state.members().members(), header().getMemberId(), software, done);
     }
 
     @Override

@@ -4,6 +4,8 @@ import io.garboard.core.error.EtcdError;
 import io.garboard.etcd.rpc.AlarmMember;
 import io.garboard.etcd.rpc.ResponseHeader;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
 
 /** One running member, as the proxy sees it. All methods may be called from any thread and none blocks. */
 public interface Member {
@@ -34,6 +36,11 @@ public interface Member {
 
     /** What the members have agreed on, {@code "3.7.0"}; empty until the first leader has decided. */
     String clusterVersion();
+
+    /** Asks what each member runs. {@code done} takes the answers that come in time, by member id, on any thread. */
+    default void softwareOfAll(Consumer<Map<Long, MemberSoftware>> done) {
+        done.accept(Map.of());
+    }
 
     /** The alarms that are raised now, anywhere in the cluster. */
     List<AlarmMember> alarms();

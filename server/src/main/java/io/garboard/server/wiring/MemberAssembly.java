@@ -9,6 +9,7 @@ import io.garboard.core.member.MemberStorage;
 import io.garboard.core.member.RaftMember;
 import io.garboard.core.member.RemovalListener;
 import io.garboard.core.node.FaultHandler;
+import io.garboard.core.service.MemberSoftware;
 import io.garboard.core.snapshot.EngineDirectories;
 import io.garboard.encryption.config.EncryptionConfig;
 import io.garboard.encryption.config.KeyServiceCatalog;
@@ -25,6 +26,7 @@ import io.garboard.server.config.ServerConfig;
 import io.garboard.server.launch.DataDirectory;
 import io.garboard.server.launch.ServerAssembly;
 import io.garboard.server.launch.StartException;
+import io.garboard.server.launch.Version;
 import io.garboard.server.wiring.ClusterBootstrap.Bootstrapped;
 import io.garboard.spi.storage.StateMachineStorageProvider;
 import io.garboard.spi.storage.StorageException;
@@ -89,7 +91,8 @@ public final class MemberAssembly implements ServerAssembly {
             boolean enabled = config.core().gates().isEnabled(gate);
             metrics.featureGate(gate.name(), gate.stage(), enabled);
         }
-        RaftMember member = startMember(config, data, storage, metrics, faults, removal);
+        MemberSoftware software = new MemberSoftware(Version.current().garboard(), backend.name());
+        RaftMember member = startMember(config, data, storage, software, metrics, faults, removal);
         ProxyServer proxy = null;
         EncryptionWiring encryption = null;
         ConsoleService console = new ConsoleService(member, metrics::value, backup::state, InstantSource.system());
@@ -151,6 +154,7 @@ public final class MemberAssembly implements ServerAssembly {
             ServerConfig config,
             DataDirectory data,
             MemberStorage storage,
+            MemberSoftware software,
             MetricsRegistry metrics,
             FaultHandler faults,
             RemovalListener removal)
@@ -179,7 +183,7 @@ public final class MemberAssembly implements ServerAssembly {
             // From here on the storage is the member's, which closes it if it cannot start.
             return RaftMember.start(
                     memberConfig,
-                    MemberEnvironment.system().with(network, removal),
+                    MemberEnvironment.system().with(network, removal).running(software),
                     storage,
                     config.core().compaction(),
                     new MemberObservers(

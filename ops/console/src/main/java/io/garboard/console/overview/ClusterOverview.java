@@ -6,6 +6,7 @@ import io.garboard.console.wire.MemberOverview;
 import io.garboard.console.wire.MemberOverview.Role;
 import io.garboard.console.wire.OverviewResponse;
 import io.garboard.core.service.MemberMetric;
+import io.garboard.core.service.MemberSoftware;
 import io.garboard.core.service.RequestContext;
 import io.garboard.etcd.rpc.MemberListRequest;
 import io.garboard.etcd.rpc.MemberListResponse;
@@ -39,10 +40,15 @@ public final class ClusterOverview implements AutoCloseable {
         member.cluster().memberList(RequestContext.INTERNAL, MemberListRequest.getDefaultInstance(), list);
         Answer<Map<Long, StatusResponse>> statuses = new Answer<>();
         member.maintenance().statusOfAll(RequestContext.INTERNAL, statuses);
-        return overview(list.await().getMembersList(), statuses.await());
+        Answer<Map<Long, MemberSoftware>> software = new Answer<>();
+        member.softwareOfAll(software::succeed);
+        return overview(list.await().getMembersList(), statuses.await(), software.await());
     }
 
-    private OverviewResponse overview(List<io.garboard.etcd.rpc.Member> members, Map<Long, StatusResponse> statuses)
+    private OverviewResponse overview(
+            List<io.garboard.etcd.rpc.Member> members,
+            Map<Long, StatusResponse> statuses,
+            Map<Long, MemberSoftware> software)
             throws InterruptedException {
         Findings findings = new Findings(clock.instant());
         List<MemberOverview> seen = new ArrayList<>();
@@ -51,7 +57,11 @@ public final class ClusterOverview implements AutoCloseable {
                 .max()
                 .orElse(0);
         for (io.garboard.etcd.rpc.Member listed : members) {
-            MemberOverview overview = overview(listed, statuses.get(listed.getID()), committed);
+            MemberOverview overview = overview(
+                    listed,
+                    statuses.get(listed.getID()),
+                    software.getOrDefault(listed.getID(), MemberSoftware.UNKNOWN),
+                    committed);
             findings.look(overview, listed.getPeerURLsList(), member.metrics().value(MemberMetric.QUOTA_BYTES));
             findings.lookAtErrors(overview, statuses.get(listed.getID()));
             seen.add(overview);
@@ -77,7 +87,10 @@ public final class ClusterOverview implements AutoCloseable {
     }
 
     private MemberOverview overview(
-            io.garboard.etcd.rpc.Member listed, @Nullable StatusResponse status, long committed) {
+            io.garboard.etcd.rpc.Member listed,
+            @Nullable StatusResponse status,
+            MemberSoftware software,
+            long committed) {
         MemberOverview.Builder overview = MemberOverview.newBuilder()
                 .setId(Long.toHexString(listed.getID()))
                 .setName(listed.getName())
@@ -88,6 +101,8 @@ public final class ClusterOverview implements AutoCloseable {
         }
         return overview.setRole(roleOf(listed, status))
                 .setVersion(status.getVersion())
+                .setGarboardVersion(software.version())
+                .setEngine(software.engine())
                 .setRevision(status.getHeader().getRevision())
                 .setEntriesBehind(Math.max(0, committed - status.getRaftAppliedIndex()))
                 .setDiskBytes(status.getDbSize())

@@ -16,7 +16,8 @@ export function cluster(page) {
       as: (entries) => (entries < 0 ? 'unknown' : entries ? plural(entries, 'entry', 'entries') : 'up to date'),
     },
     { name: 'Disk in use', of: (member) => Number(member.disk_in_use_bytes ?? 0), as: disk },
-    { name: 'Version', of: (member) => member.version ?? 'unreachable' },
+    { name: 'Engine', of: (member) => member.engine ?? 'unknown' },
+    { name: 'Version', of: (member) => member.garboard_version ?? 'unknown' },
   ]);
   const facts = html('dl');
   const identity = html('p', { class: 'aside' });
@@ -34,7 +35,7 @@ export function cluster(page) {
     );
     renew(
       identity,
-      `Cluster ${overview.cluster_id}. Cluster version ${overview.cluster_version}.`,
+      `Cluster ${overview.cluster_id}. etcd API version ${overview.cluster_version}.`,
     );
     return 5_000;
   };

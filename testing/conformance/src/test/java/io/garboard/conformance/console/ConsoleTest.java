@@ -4,9 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
 import com.google.protobuf.ByteString;
+import io.garboard.conformance.harness.ClusterProcesses;
 import io.garboard.conformance.harness.EtcdClient;
+import io.garboard.conformance.harness.Release;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
+import io.garboard.conformance.harness.Tool;
 import io.garboard.etcd.auth.Permission;
 import io.garboard.etcd.rpc.AuthEnableRequest;
 import io.garboard.etcd.rpc.AuthGrpc.AuthBlockingStub;
@@ -17,7 +20,10 @@ import io.garboard.etcd.rpc.AuthUserGrantRoleRequest;
 import io.garboard.etcd.rpc.PutRequest;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -58,6 +64,37 @@ final class ConsoleTest {
                         .setKey(ByteString.copyFromUtf8(key))
                         .setValue(ByteString.copyFromUtf8(value))
                         .build());
+    }
+
+    @Test
+    void eachMembersEngineAndVersionAreShownBesideAnEarlierRelease() throws Exception {
+        Path earlier = Release.SECOND.serverJar();
+        String version = Tool.GARBOARD
+                .output("--version")
+                .lines()
+                .findFirst()
+                .orElseThrow()
+                .replace("garboard Version: ", "");
+        List<ServerKind> kinds =
+                List.of(ServerKind.GARBOARD_LMDB, ServerKind.GARBOARD_SQLITE, ServerKind.GARBOARD_LMDB);
+        List<ServerProcess> members = new ArrayList<>();
+        Consumer<ServerProcess> prepare = member -> {
+            members.add(member);
+            if (members.size() == 1) {
+                member.environment(Map.of("GARBOARD_CONSOLE_LISTEN_URL", console));
+            } else if (members.size() == 3) {
+                member.release(earlier);
+            }
+        };
+        try (ClusterProcesses cluster = ClusterProcesses.launch(kinds, prepare);
+                Browser browser = new Browser(console)) {
+            browser.open("cluster");
+            browser.await("#view table", "lmdb " + version);
+            browser.await("#view table", "sqlite " + version);
+            browser.await("#view table", "B unknown unknown");
+            cluster.member(2).stop();
+            assertThat(browser.await("#view table", "unreachable")).doesNotContain("sqlite");
+        }
     }
 
     @Test
