@@ -59,6 +59,10 @@ final class Puts implements Requests {
 
     @Override
     public void answered(int slot, byte[] buffer, int offset, int length) {
+        check(buffer, offset, length);
+    }
+
+    static void check(byte[] buffer, int offset, int length) {
         if (WireScan.count(HEADER_FIELD, buffer, offset, length) != 1) {
             throw new WrongAnswerException("a put was answered without a header");
         }

@@ -12,54 +12,48 @@ import java.util.List;
 import org.HdrHistogram.Histogram;
 
 /**
- * A thousand watchers on one prefix, and one writer that puts its next keys when every watcher has the last ones. An
- * operation is one delivered event; its latency counts from the put.
+ * A thousand watchers on one prefix, and writers that may get only so far ahead of them. An operation is one delivered event;
+ * its latency counts from the put.
+ *
+ * @param writers puts in flight by default
+ * @param backlog how many puts may be undelivered, if that is more than those in flight
+ * @param tinyValues whether values are one byte, whatever the session says
  */
-final class WatchFanoutWorkload implements Workload {
+record WatchFanoutWorkload(String name, String summary, int streams, int writers, int backlog, boolean tinyValues)
+        implements Workload {
 
     private static final int WATCHERS = 1_000;
     private static final int CONNECTIONS = 10;
-
-    private final String name;
-    private final String summary;
-    private final int streams;
-
-    private WatchFanoutWorkload(String name, String summary, int streams) {
-        this.name = name;
-        this.summary = summary;
-        this.streams = streams;
-    }
 
     static WatchFanoutWorkload streamEach() {
         return new WatchFanoutWorkload(
                 "watch-fanout",
                 "1,000 watchers on one prefix hear of puts; an operation is a delivered event",
-                WATCHERS);
+                WATCHERS,
+                1,
+                0,
+                false);
     }
 
-    /** As etcd's own client does it. */
+    /** As under etcd's Go client, which shares streams and buffers events: what counts is how many fit into a response. */
     static WatchFanoutWorkload sharedStreams() {
-        return new WatchFanoutWorkload("watch-shared", "the same with eight streams for all watchers", 8);
-    }
-
-    @Override
-    public String name() {
-        return name;
-    }
-
-    @Override
-    public String summary() {
-        return summary;
+        return new WatchFanoutWorkload(
+                "watch-shared",
+                "the same on eight streams, with values of one byte, up to 50 puts behind",
+                8,
+                8,
+                50,
+                true);
     }
 
     @Override
     public List<Integer> defaultInFlight() {
-        return List.of(1);
+        return List.of(writers);
     }
 
     @Override
     public List<Figures> run(Session session) throws IOException {
-        try (Fanout fanout = new Fanout(session, streams)) {
+        try (Fanout fanout = new Fanout(session, this)) {
             fanout.putFor(session.warmUpNanos());
             Measurement measurement = Measurement.start(session);
             return List.of(measurement.end("", fanout.putFor(session.durationNanos()), 0));
@@ -75,16 +69,21 @@ final class WatchFanoutWorkload implements Workload {
         private final int watchers;
         private final GrpcClient client;
         private final Histogram latencies = Latencies.histogram();
+        /** When each undelivered put was sent. */
+        private final long[] putNanos;
+
         private long created;
         private long events;
+        private long sent;
         private long acknowledged;
-        private long putNanos;
 
-        Fanout(Session session, int streamsMax) throws IOException {
-            value = Keys.value(session.seed(), session.valueSizeBytes()).toByteArray();
+        Fanout(Session session, WatchFanoutWorkload shape) throws IOException {
+            value = Keys.value(session.seed(), shape.tinyValues ? 1 : session.valueSizeBytes())
+                    .toByteArray();
             puts = session.inFlight();
+            putNanos = new long[Math.max(puts, shape.backlog)];
             watchers = session.scaled(WATCHERS);
-            int streams = Math.min(watchers, streamsMax);
+            int streams = Math.min(watchers, shape.streams);
             int connections = Math.min(CONNECTIONS, streams);
             client = session.client(connections, this);
             byte[] create = Watchers.create(Keys.ALL_FROM, Keys.ALL_TO, 0);
@@ -103,24 +102,23 @@ final class WatchFanoutWorkload implements Workload {
         LoadResult putFor(long nanos) throws IOException {
             latencies.reset();
             long start = System.nanoTime();
-            long delivered = 0;
-            int key = 0;
+            long before = events;
             // Once at least: whatever the machine does meanwhile, a run without an event says nothing.
             do {
-                events = 0;
-                acknowledged = 0;
-                putNanos = System.nanoTime();
-                for (int i = 0; i < puts; i++) {
-                    client.call(0, RpcMethod.PUT, PUT_TAG, Puts.encode(Keys.podBytes(key++ % KEYS), value));
-                }
-                long wanted = (long) watchers * puts;
-                Waiting.until(client, () -> events >= wanted && acknowledged == puts, "events of " + puts + " puts");
-                if (events != wanted) {
-                    throw new WrongAnswerException(events + " events (expected: " + wanted + ")");
-                }
-                delivered += events;
+                Waiting.until(client, this::mayPut, "events and acknowledgements");
+                putNanos[(int) (sent % putNanos.length)] = System.nanoTime();
+                client.call(0, RpcMethod.PUT, PUT_TAG, Puts.encode(Keys.podBytes((int) (sent++ % KEYS)), value));
             } while (System.nanoTime() - start < nanos);
-            return LoadResult.of(delivered, System.nanoTime() - start, latencies);
+            long wanted = sent * watchers;
+            Waiting.until(client, () -> events >= wanted && acknowledged == sent, "the last events");
+            if (events != wanted) {
+                throw new WrongAnswerException(events + " events (expected: " + wanted + ")");
+            }
+            return LoadResult.of(events - before, System.nanoTime() - start, latencies);
+        }
+
+        private boolean mayPut() {
+            return sent - acknowledged < puts && sent - events / watchers < putNanos.length;
         }
 
         @Override
@@ -133,10 +131,10 @@ final class WatchFanoutWorkload implements Workload {
                 return;
             }
             int count = WireScan.count(WatchResponse.EVENTS_FIELD_NUMBER, buffer, offset, length);
-            events += count;
-            long latency = System.nanoTime() - putNanos;
+            long now = System.nanoTime();
             for (int i = 0; i < count; i++) {
-                Latencies.record(latencies, latency);
+                // As if each put reached all watchers before the next: exact for one put at a time.
+                Latencies.record(latencies, now - putNanos[(int) (events++ / watchers % putNanos.length)]);
             }
         }
 

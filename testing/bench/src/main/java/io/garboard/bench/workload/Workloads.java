@@ -31,6 +31,7 @@ public final class Workloads {
                         0,
                         true,
                         GuardedUpdates::new),
+                new PacedWorkload(),
                 new TokenWorkload(),
                 new ApiServerWorkload(),
                 new ControlPlaneWorkload(),
