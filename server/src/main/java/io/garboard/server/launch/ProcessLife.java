@@ -29,6 +29,7 @@ record ProcessLife(LoggingConfig logging, Start start) {
             LoggingSetup.start(logging);
             shutdown.install();
             var unused = start.start(shutdown);
+            HeapTrimmer.start();
             String systemd = System.getenv().getOrDefault("NOTIFY_SOCKET", "");
             if (!systemd.isEmpty()) {
                 SystemdNotification.ready(systemd);
