@@ -26,7 +26,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: m1}
             exp_annotations:
-              summary: 'The disk of m1 has damaged its write-ahead log. The log is mended; the disk should be replaced.'
+              summary: 'The disk of m1 has corrupted its WAL. The WAL was repaired; replace the disk.'
               runbook: monitoring.md#disk-corruption
   - name: GarboardEngineDamaged
     interval: 1m
@@ -40,8 +40,43 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: m1}
             exp_annotations:
-              summary: 'The disk of m1 has damaged its storage engine.'
+              summary: 'The disk of m1 has corrupted its storage engine.'
               runbook: monitoring.md#disk-corruption
+  - name: GarboardSlowDisk
+    interval: 1m
+    input_series:
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_sum{instance="m1"}', values: '0+30x20'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_count{instance="m1"}', values: '0+100x20'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_sum{instance="m2"}', values: '0+1x20'}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_count{instance="m2"}', values: '0+100x20'}
+      - {series: 'garboard_wal_stalled{instance="m3"}', values: '0x2 1x10'}
+    alert_rule_test:
+      - {alertname: GarboardSlowDisk, eval_time: 0m, exp_alerts: []}
+      - alertname: GarboardSlowDisk
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: m1}
+            exp_annotations:
+              summary: 'The disk of m1 is slow: a WAL fsync takes over 100 ms.'
+              runbook: monitoring.md#slow-disk-or-broken-link
+          - exp_labels: {severity: warning, instance: m3}
+            exp_annotations:
+              summary: 'The disk of m3 is slow: a WAL fsync takes over 100 ms.'
+              runbook: monitoring.md#slow-disk-or-broken-link
+  - name: GarboardBrokenLink
+    interval: 1m
+    input_series:
+      - {series: 'etcd_network_active_peers{instance="m1", Remote="b"}', values: '0x20'}
+      - {series: 'etcd_network_active_peers{instance="m3", Remote="b"}', values: '0x9 1x10'}
+    alert_rule_test:
+      - {alertname: GarboardBrokenLink, eval_time: 9m, exp_alerts: []}
+      - alertname: GarboardBrokenLink
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: m1, Remote: b}
+            exp_annotations:
+              summary: 'm1 cannot reach member b, which another member reaches.'
+              runbook: monitoring.md#slow-disk-or-broken-link
   - name: GarboardSpaceRunsOut
     interval: 1m
     input_series:
@@ -67,7 +102,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: m1}
             exp_annotations:
-              summary: 'Reads on m1 wait long for the leader to confirm that it leads: look at the lines between members.'
+              summary: 'Reads on m1 wait long for the leader to confirm that it leads: check the peer connections.'
               runbook: monitoring.md#slow-requests
   - name: GarboardAppliesSlowly
     interval: 1m
@@ -132,7 +167,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: m1}
             exp_annotations:
-              summary: '7 data keys are in use on m1: the re-encryption after a rotation does not come to an end.'
+              summary: '7 data keys are in use on m1: the re-encryption after a rotation does not finish.'
               runbook: encryption.md#rotate-keys
   - name: GarboardBackupLate
     interval: 1m
@@ -171,7 +206,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, instance: m1}
             exp_annotations:
-              summary: 'A backup that was restored as a test is not what m1 has. Everything is saved anew.'
+              summary: 'A backup that was restored as a test is not what m1 has. A full backup follows.'
               runbook: backup-restore.md#monitoring
   - name: GarboardBackupUnreadable
     interval: 1m

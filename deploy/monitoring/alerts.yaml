@@ -16,14 +16,28 @@ groups:
         expr: garboard_log_repaired == 1 or garboard_log_lacks_entries == 1
         labels: {severity: warning}
         annotations:
-          summary: 'The disk of {{ $labels.instance }} has damaged its write-ahead log. The log is mended; the disk should be replaced.'
+          summary: 'The disk of {{ $labels.instance }} has corrupted its WAL. The WAL was repaired; replace the disk.'
           runbook: monitoring.md#disk-corruption
       - alert: GarboardEngineDamaged
         expr: garboard_engine_damaged_rows > 0 or garboard_engine_replaced == 1
         labels: {severity: critical}
         annotations:
-          summary: 'The disk of {{ $labels.instance }} has damaged its storage engine.'
+          summary: 'The disk of {{ $labels.instance }} has corrupted its storage engine.'
           runbook: monitoring.md#disk-corruption
+      - alert: GarboardSlowDisk
+        expr: garboard_wal_stalled == 1 or rate(etcd_disk_wal_fsync_duration_seconds_sum[2m]) / rate(etcd_disk_wal_fsync_duration_seconds_count[2m]) > 0.1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The disk of {{ $labels.instance }} is slow: a WAL fsync takes over 100 ms.'
+          runbook: monitoring.md#slow-disk-or-broken-link
+      - alert: GarboardBrokenLink
+        expr: etcd_network_active_peers == 0 and on (job, Remote) etcd_network_active_peers == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} cannot reach member {{ $labels.Remote }}, which another member reaches.'
+          runbook: monitoring.md#slow-disk-or-broken-link
       - alert: GarboardSpaceRunsOut
         expr: etcd_mvcc_db_total_size_in_use_in_bytes / etcd_server_quota_backend_bytes > 0.8
         for: 10m
@@ -36,7 +50,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'Reads on {{ $labels.instance }} wait long for the leader to confirm that it leads: look at the lines between members.'
+          summary: 'Reads on {{ $labels.instance }} wait long for the leader to confirm that it leads: check the peer connections.'
           runbook: monitoring.md#slow-requests
       - alert: GarboardAppliesSlowly
         expr: increase(etcd_server_slow_apply_total[5m]) > 5
@@ -70,7 +84,7 @@ groups:
         for: 1d
         labels: {severity: warning}
         annotations:
-          summary: '{{ $value }} data keys are in use on {{ $labels.instance }}: the re-encryption after a rotation does not come to an end.'
+          summary: '{{ $value }} data keys are in use on {{ $labels.instance }}: the re-encryption after a rotation does not finish.'
           runbook: encryption.md#rotate-keys
       - alert: GarboardBackupLate
         expr: time() - max by (job) (garboard_backup_saved_timestamp_seconds) > 900
@@ -90,7 +104,7 @@ groups:
         expr: increase(garboard_backup_failed_tests_total[1h]) > 0
         labels: {severity: critical}
         annotations:
-          summary: 'A backup that was restored as a test is not what {{ $labels.instance }} has. Everything is saved anew.'
+          summary: 'A backup that was restored as a test is not what {{ $labels.instance }} has. A full backup follows.'
           runbook: backup-restore.md#monitoring
       - alert: GarboardBackupUnreadable
         expr: garboard_backup_unreadable_files > 0

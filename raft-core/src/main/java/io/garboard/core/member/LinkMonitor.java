@@ -134,6 +134,14 @@ final class LinkMonitor {
                 });
     }
 
+    /** The members that this one has no connection to. Any thread. */
+    List<Long> disconnected() {
+        return members.members().stream()
+                .map(ClusterMember::id)
+                .filter(id -> id != config.memberId() && network.activeSinceNanos(id) == 0)
+                .toList();
+    }
+
     private List<ClusterMember> find(List<Long> ids) {
         return members.members().stream()
                 .filter(member -> member.id() != config.memberId() && ids.contains(member.id()))

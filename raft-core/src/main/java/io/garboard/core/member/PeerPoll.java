@@ -9,6 +9,7 @@ import io.garboard.core.peer.wire.PeerResponse;
 import io.garboard.core.peer.wire.PeerStatusRequest;
 import io.garboard.core.peer.wire.PeerVersionRequest;
 import io.garboard.core.peer.wire.PeerVersionResponse;
+import io.garboard.core.service.MemberReport;
 import io.garboard.core.service.MemberSoftware;
 import io.garboard.etcd.rpc.StatusResponse;
 import java.util.HashMap;
@@ -73,26 +74,30 @@ final class PeerPoll {
         });
     }
 
-    /** Asks all but {@code self} what they run, and adds {@code own}. */
-    static void askForSoftware(
+    /** Asks all but {@code self} about themselves, and adds {@code own}. */
+    static void askForReports(
             PeerNetwork network,
             List<ClusterMember> members,
             long self,
-            MemberSoftware own,
-            Consumer<Map<Long, MemberSoftware>> done) {
+            PeerResponse own,
+            Consumer<Map<Long, MemberReport>> done) {
         List<ClusterMember> others =
                 members.stream().filter(member -> member.id() != self).toList();
         PeerRequest question = PeerRequest.newBuilder()
                 .setVersion(PeerVersionRequest.getDefaultInstance())
                 .build();
         ask(network, others, question, STATUS_MILLIS, answers -> {
-            Map<Long, MemberSoftware> all = new HashMap<>(Map.of(self, own));
-            answers.forEach((id, answer) -> {
-                PeerVersionResponse told = answer.getVersion();
-                all.put(id, new MemberSoftware(told.getGarboardVersion(), told.getEngine()));
-            });
+            Map<Long, MemberReport> all = new HashMap<>(Map.of(self, report(own.getVersion())));
+            answers.forEach((id, answer) -> all.put(id, report(answer.getVersion())));
             done.accept(all);
         });
+    }
+
+    private static MemberReport report(PeerVersionResponse told) {
+        return new MemberReport(
+                new MemberSoftware(told.getGarboardVersion(), told.getEngine()),
+                told.getFsyncMillis(),
+                told.getDisconnectedIdsList());
     }
 
     private void heard(long memberId, @Nullable PeerResponse response) {

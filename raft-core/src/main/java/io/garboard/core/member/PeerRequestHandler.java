@@ -206,13 +206,15 @@ final class PeerRequestHandler implements PeerHandler {
                 .build();
     }
 
-    private PeerResponse version() {
+    PeerResponse version() {
         return PeerResponse.newBuilder()
                 .setVersion(PeerVersionResponse.newBuilder()
                         .setServer(EtcdVersion.SERVER)
                         .setCluster(cluster.clusterVersion())
                         .setGarboardVersion(software.version())
                         .setEngine(software.engine())
+                        .setFsyncMillis(node.fsyncMillis())
+                        .addAllDisconnectedIds(services.links().disconnected())
                         .setCommandFormat(knownFormat))
                 .build();
     }

@@ -18,7 +18,7 @@ import io.garboard.core.service.LeaseService;
 import io.garboard.core.service.MaintenanceService;
 import io.garboard.core.service.Member;
 import io.garboard.core.service.MemberMetrics;
-import io.garboard.core.service.MemberSoftware;
+import io.garboard.core.service.MemberReport;
 import io.garboard.core.service.WatchService;
 import io.garboard.core.snapshot.SnapshotIdentity;
 import io.garboard.core.storage.BufferedStorage;
@@ -46,7 +46,6 @@ public final class RaftMember implements Member, AutoCloseable {
     private final ReplicatedState machine;
     private final Scheduler scheduler;
     private final PeerNetwork network;
-    private final MemberSoftware software;
     private final MemberRemoval removal;
     private final PeerAddresses addresses;
     private final MemberSnapshots snapshots;
@@ -149,7 +148,6 @@ public final class RaftMember implements Member, AutoCloseable {
         state = MemberState.open(config, environment, engines.engine(), observers, faults);
         scheduler = new Scheduler(environment);
         network = environment.network();
-        software = environment.software();
         removal = new MemberRemoval(self, state.members(), scheduler, environment.removal());
         addresses = new PeerAddresses(network, state.members(), self, config.cluster());
         addresses.refresh();
@@ -202,7 +200,7 @@ public final class RaftMember implements Member, AutoCloseable {
                 snapshots,
                 founding.size(),
                 environment.commands().known(),
-                software);
+                environment.software());
         scrub = new EngineScrub(state.storage(), state.store().hasReadAllRows(), damage -> {
             engines.failed(damage);
             if (engines.isReplaceable()) {
@@ -348,8 +346,8 @@ public final class RaftMember implements Member, AutoCloseable {
     }
 
     @Override
-    public void softwareOfAll(Consumer<Map<Long, MemberSoftware>> done) {
-        PeerPoll.askForSoftware(network, state.members().members(), header().getMemberId(), software, done);
+    public void reportOfAll(Consumer<Map<Long, MemberReport>> done) {
+        PeerPoll.askForReports(network, state.members().members(), header().getMemberId(), peers.version(), done);
     }
 
     @Override

@@ -68,6 +68,9 @@ final class NodeState {
 
     volatile boolean walStalled;
 
+    /** A moving average of the fsyncs that ran off the raft loop, or the age of the current one if that is more. */
+    volatile long fsyncNanos;
+
     /** See {@link Availability}. */
     volatile String unavailability = "";
 

@@ -15,6 +15,7 @@ import io.garboard.core.wal.WriteAheadLog;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -197,6 +198,11 @@ public final class RaftNode implements Node {
     /** Whether a WAL fsync has been running for an election timeout. */
     public boolean isWalStalled() {
         return state.walStalled;
+    }
+
+    /** How long WAL fsyncs have recently taken; 0 for a sole voter. */
+    public long fsyncMillis() {
+        return TimeUnit.NANOSECONDS.toMillis(state.fsyncNanos);
     }
 
     /** How many moves of the leadership this member has reported for a reason. */

@@ -12,6 +12,7 @@ import io.garboard.core.wal.WriteAheadLog;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -69,10 +70,13 @@ final class WalWriter {
     private final Transport transport;
     private final Worker fsyncs;
     private final Runnable fsyncDone;
+    private final LongSupplier clock;
 
     private @Nullable Batch syncing;
     private @Nullable Batch queued;
     private long fsyncTicks;
+    private long fsyncBeganNanos;
+    private long averageNanos;
 
     /** A hard state that is not in the WAL: it goes with the next batch, or on the next tick if none comes. */
     private @Nullable HardState unsaved;
@@ -85,6 +89,7 @@ final class WalWriter {
         this.transport = environment.transport();
         this.fsyncs = environment.threads().worker("wal-fsync", 1, Integer.MAX_VALUE);
         this.fsyncDone = fsyncDone;
+        this.clock = environment.clock();
     }
 
     /** Sends what may leave now, and begins to write the rest. */
@@ -148,6 +153,7 @@ final class WalWriter {
 
     private void beginFsync(Batch batch) {
         syncing = batch;
+        fsyncBeganNanos = clock.getAsLong();
         WriteAheadLog.Fsync fsync = log.beginFsync();
         fsyncs.execute(() -> {
             try {
@@ -176,6 +182,7 @@ final class WalWriter {
         log.endFsync();
         syncing = null;
         fsyncTicks = 0;
+        averageNanos += (clock.getAsLong() - fsyncBeganNanos - averageNanos) / 4;
         persisted(batch);
         writeQueued();
     }
@@ -208,6 +215,7 @@ final class WalWriter {
 
     void tick() throws IOException {
         fsyncTicks += isIdle() ? 0 : 1;
+        state.fsyncNanos = Math.max(averageNanos, isIdle() ? 0 : clock.getAsLong() - fsyncBeganNanos);
         saveCommit();
     }
 

@@ -37,8 +37,8 @@ public interface Member {
     /** What the members have agreed on, {@code "3.7.0"}; empty until the first leader has decided. */
     String clusterVersion();
 
-    /** Asks what each member runs. {@code done} takes the answers that come in time, by member id, on any thread. */
-    default void softwareOfAll(Consumer<Map<Long, MemberSoftware>> done) {
+    /** Asks each member about itself. {@code done} takes the answers that come in time, by member id, on any thread. */
+    default void reportOfAll(Consumer<Map<Long, MemberReport>> done) {
         done.accept(Map.of());
     }
 

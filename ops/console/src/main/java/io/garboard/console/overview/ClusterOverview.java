@@ -6,6 +6,7 @@ import io.garboard.console.wire.MemberOverview;
 import io.garboard.console.wire.MemberOverview.Role;
 import io.garboard.console.wire.OverviewResponse;
 import io.garboard.core.service.MemberMetric;
+import io.garboard.core.service.MemberReport;
 import io.garboard.core.service.MemberSoftware;
 import io.garboard.core.service.RequestContext;
 import io.garboard.etcd.rpc.MemberListRequest;
@@ -40,15 +41,15 @@ public final class ClusterOverview implements AutoCloseable {
         member.cluster().memberList(RequestContext.INTERNAL, MemberListRequest.getDefaultInstance(), list);
         Answer<Map<Long, StatusResponse>> statuses = new Answer<>();
         member.maintenance().statusOfAll(RequestContext.INTERNAL, statuses);
-        Answer<Map<Long, MemberSoftware>> software = new Answer<>();
-        member.softwareOfAll(software::succeed);
-        return overview(list.await().getMembersList(), statuses.await(), software.await());
+        Answer<Map<Long, MemberReport>> reports = new Answer<>();
+        member.reportOfAll(reports::succeed);
+        return overview(list.await().getMembersList(), statuses.await(), reports.await());
     }
 
     private OverviewResponse overview(
             List<io.garboard.etcd.rpc.Member> members,
             Map<Long, StatusResponse> statuses,
-            Map<Long, MemberSoftware> software)
+            Map<Long, MemberReport> reports)
             throws InterruptedException {
         Findings findings = new Findings(clock.instant());
         List<MemberOverview> seen = new ArrayList<>();
@@ -57,16 +58,15 @@ public final class ClusterOverview implements AutoCloseable {
                 .max()
                 .orElse(0);
         for (io.garboard.etcd.rpc.Member listed : members) {
-            MemberOverview overview = overview(
-                    listed,
-                    statuses.get(listed.getID()),
-                    software.getOrDefault(listed.getID(), MemberSoftware.UNKNOWN),
-                    committed);
+            MemberReport report = reports.getOrDefault(listed.getID(), MemberReport.NONE);
+            MemberOverview overview = overview(listed, statuses.get(listed.getID()), report.software(), committed);
+            findings.lookAtDisk(overview, report.fsyncMillis());
             findings.look(overview, listed.getPeerURLsList(), member.metrics().value(MemberMetric.QUOTA_BYTES));
             findings.lookAtErrors(overview, statuses.get(listed.getID()));
             seen.add(overview);
         }
         findings.lookAtMajority(seen);
+        BrokenLinks.among(reports).forEach(ends -> findings.brokenLink(seen, ends));
         findings.lookAtAlarms(member.alarms());
         findings.look(figures);
         backups.tell(findings, committedRevision(statuses), figures);

@@ -24,6 +24,7 @@ final class Findings {
 
     private static final double FULL = 0.8;
     private static final int ENTRIES_BEHIND_MAX = 10_000;
+    private static final long FSYNC_MILLIS_MAX = 100;
     private static final int DATA_KEYS_MAX = 5;
     private static final Duration UNSAVED_MAX = Duration.ofMinutes(15);
     private static final Duration UNPROVEN_MAX = Duration.ofDays(2);
@@ -88,6 +89,30 @@ final class Findings {
                     "At the quota, writes fail. Check storage usage and delete data, or raise"
                             + " --quota-backend-bytes.",
                     "garboard space");
+        }
+    }
+
+    void lookAtDisk(MemberOverview member, long fsyncMillis) {
+        if (fsyncMillis > FSYNC_MILLIS_MAX) {
+            find(
+                    false,
+                    nameOf(member) + " has a slow disk: a WAL fsync takes " + fsyncMillis + " ms",
+                    "Check the disk, and what else uses it.",
+                    "");
+        }
+    }
+
+    void brokenLink(List<MemberOverview> members, List<Long> endIds) {
+        List<String> names = members.stream()
+                .filter(member -> endIds.contains(Long.parseUnsignedLong(member.getId(), 16)))
+                .map(Findings::nameOf)
+                .toList();
+        if (names.size() == 2) {
+            find(
+                    false,
+                    "The link between " + String.join(" and ", names) + " is broken",
+                    "Another member reaches both. Check routes, firewalls and certificates between these two.",
+                    "");
         }
     }
 

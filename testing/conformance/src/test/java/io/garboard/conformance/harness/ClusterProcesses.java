@@ -57,6 +57,11 @@ public final class ClusterProcesses implements AutoCloseable {
         return launch(links, false, kinds, member -> {}, flags);
     }
 
+    public static ClusterProcesses launch(PeerLinks links, List<ServerKind> kinds, Consumer<ServerProcess> beforeStart)
+            throws IOException {
+        return launch(links, false, kinds, beforeStart);
+    }
+
     private static ClusterProcesses launch(
             @Nullable PeerLinks links,
             boolean httpsBeside,

@@ -1,0 +1,30 @@
+package io.garboard.console.overview;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.garboard.core.service.MemberReport;
+import io.garboard.core.service.MemberSoftware;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class BrokenLinksTest {
+
+    private static MemberReport without(Long... ids) {
+        return new MemberReport(new MemberSoftware("1", "lmdb"), 0, List.of(ids));
+    }
+
+    @Test
+    void aLinkIsNamedOnceFromEitherEndAndFromBetween() {
+        assertThat(BrokenLinks.among(Map.of(1L, without(2L), 2L, without(1L), 3L, without())))
+                .containsExactly(List.of(1L, 2L));
+        assertThat(BrokenLinks.among(Map.of(2L, without(1L), 3L, without()))).containsExactly(List.of(1L, 2L));
+    }
+
+    @Test
+    void aMemberThatIsDownIsNoBrokenLinkEvenBesideAnEarlierRelease() {
+        assertThat(BrokenLinks.among(Map.of(1L, without(2L), 3L, without(2L)))).isEmpty();
+        assertThat(BrokenLinks.among(Map.of(1L, without(2L), 3L, MemberReport.NONE)))
+                .isEmpty();
+    }
+}
