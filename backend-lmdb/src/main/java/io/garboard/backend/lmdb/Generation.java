@@ -47,7 +47,7 @@ final class Generation {
     private final List<Dbi<NativeBytes>> unlisted;
     private final ReaderPool readers;
     private final int pageBytes;
-    private final ScannedPages scanned;
+    private final ScannedPages scanned = new ScannedPages();
 
     private Generation(
             long number,
@@ -63,7 +63,6 @@ final class Generation {
         this.unlisted = unlisted;
         this.readers = new ReaderPool(env, readersMax);
         this.pageBytes = env.stat().pageSize;
-        this.scanned = new ScannedPages(pageBytes);
     }
 
     /** Opens {@code file}, or makes it, with all {@code listed} tables. */

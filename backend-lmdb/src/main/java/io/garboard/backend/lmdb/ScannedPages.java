@@ -1,6 +1,7 @@
 package io.garboard.backend.lmdb;
 
 import java.util.Locale;
+import java.util.function.Supplier;
 import jnr.ffi.LibraryLoader;
 import jnr.ffi.Platform;
 import jnr.ffi.Pointer;
@@ -28,13 +29,17 @@ final class ScannedPages {
     private static final int MADV_DONTNEED = 4;
     private static final Runtime RUNTIME = Runtime.getSystemRuntime();
 
-    private final int pageBytes;
+    private final Supplier<@Nullable Memory> system;
     private long touchedBytes;
     private long start = Long.MAX_VALUE;
     private long end;
 
-    ScannedPages(int pageBytes) {
-        this.pageBytes = pageBytes;
+    ScannedPages() {
+        this(() -> SystemMemory.INSTANCE);
+    }
+
+    ScannedPages(Supplier<@Nullable Memory> system) {
+        this.system = system;
     }
 
     /**
@@ -81,8 +86,11 @@ final class ScannedPages {
     }
 
     private void release() {
-        Memory memory = SystemMemory.INSTANCE;
+        Memory memory = system.get();
         if (memory != null && start < end) {
+            // The kernel's page size, not LMDB's, which is at most 32 KiB and comes from the machine that made the
+            // file.
+            int pageBytes = memory.getpagesize();
             long firstPage = start / pageBytes * pageBytes;
             // It is a hint: whatever comes of it, nothing is lost.
             var unused = memory.madvise(Pointer.wrap(RUNTIME, firstPage), end - firstPage, MADV_DONTNEED);
@@ -93,6 +101,8 @@ final class ScannedPages {
     public interface Memory {
         /** POSIX's: of memory that is mapped from a file, nothing but the mapping of its pages goes. */
         int madvise(Pointer address, @size_t long length, int advice);
+
+        int getpagesize();
     }
 
     /** Loaded when it is needed: a store that is small never does. */

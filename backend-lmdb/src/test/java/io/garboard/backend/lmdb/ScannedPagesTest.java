@@ -7,11 +7,16 @@ import io.garboard.spi.storage.StateMachineStorage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
+import jnr.ffi.Pointer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a data file has in the memory of this process, as the system counts it. */
 @EnabledOnOs(OS.LINUX)
@@ -37,6 +42,33 @@ class ScannedPagesTest {
             }
         }
         return sum;
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {4 << 10, 16 << 10, 64 << 10})
+    void releasesFromThePageOfTheKernelThatHoldsTheFirstRow(int pageBytes) {
+        long map = 1L << 40;
+        long firstPage = map + 3L * pageBytes;
+        long row = firstPage + pageBytes - 100;
+        List<Long> released = new ArrayList<>();
+        ScannedPages pages = new ScannedPages(() -> new ScannedPages.Memory() {
+            @Override
+            public int madvise(Pointer address, long length, int advice) {
+                released.addAll(List.of(address.address(), address.address() + length));
+                return 0;
+            }
+
+            @Override
+            public int getpagesize() {
+                return pageBytes;
+            }
+        });
+        ScannedPages.Scan scan = new ScannedPages.Scan();
+        NativeBytes bytes = new NativeBytes();
+        bytes.pointAt(row, 16 << 20);
+        scan.add(bytes);
+        pages.add(scan);
+        assertThat(released).containsExactly(firstPage, row + (16 << 20));
     }
 
     @Test
