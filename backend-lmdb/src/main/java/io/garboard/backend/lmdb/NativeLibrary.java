@@ -18,16 +18,32 @@ final class NativeLibrary {
         if (loaded) {
             return;
         }
-        try (ExtractionDirectory directory = ExtractionDirectory.create(storageDirectory)) {
-            System.setProperty("lmdbjava.extract.dir", directory.path().toString());
-            System.setProperty("jffi.extract.dir", directory.path().toString());
-            Meta.version();
+        try {
+            if (isUnpacked()) {
+                Meta.version();
+            } else {
+                extractAndLoad(storageDirectory);
+            }
             loaded = true;
         } catch (IOException | LinkageError | RuntimeException e) {
             throw new StorageException(
                     StorageException.Kind.REFUSED,
                     "cannot load LMDB's native library: " + e + "; or choose another --backend",
                     e);
+        }
+    }
+
+    /** As in the packages, which need no directory that allows both writing and execution. */
+    private static boolean isUnpacked() {
+        return System.getProperty("lmdbjava.native.lib") != null
+                && System.getProperty("jffi.boot.library.path") != null;
+    }
+
+    private static void extractAndLoad(Path storageDirectory) throws IOException {
+        try (ExtractionDirectory directory = ExtractionDirectory.create(storageDirectory)) {
+            System.setProperty("lmdbjava.extract.dir", directory.path().toString());
+            System.setProperty("jffi.extract.dir", directory.path().toString());
+            Meta.version();
         }
     }
 }

@@ -17,15 +17,30 @@ final class NativeLibrary {
         if (loaded) {
             return;
         }
-        try (ExtractionDirectory directory = ExtractionDirectory.create(storageDirectory)) {
-            System.setProperty("org.sqlite.tmpdir", directory.path().toString());
-            SQLiteJDBCLoader.initialize();
+        try {
+            if (isUnpacked()) {
+                SQLiteJDBCLoader.initialize();
+            } else {
+                extractAndLoad(storageDirectory);
+            }
             loaded = true;
         } catch (Exception | LinkageError e) {
             throw new StorageException(
                     StorageException.Kind.REFUSED,
                     "cannot load SQLite's native library: " + e + "; or choose another --backend",
                     e);
+        }
+    }
+
+    /** As in the packages, which need no directory that allows both writing and execution. */
+    private static boolean isUnpacked() {
+        return System.getProperty("org.sqlite.lib.path") != null;
+    }
+
+    private static void extractAndLoad(Path storageDirectory) throws Exception {
+        try (ExtractionDirectory directory = ExtractionDirectory.create(storageDirectory)) {
+            System.setProperty("org.sqlite.tmpdir", directory.path().toString());
+            SQLiteJDBCLoader.initialize();
         }
     }
 }
