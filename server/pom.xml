@@ -15,6 +15,8 @@
   <properties>
     <!-- The launcher sets it to the revision of the source. -->
     <garboard.revision>unknown</garboard.revision>
+    <!-- bin/package sets it to the version of the packages. -->
+    <garboard.package.version>${project.version}</garboard.package.version>
   </properties>
 
   <dependencies>
