@@ -38,6 +38,8 @@ class LauncherLimitsTest {
                 launcher,
                 "app/garboard.jar",
                 "",
+                "app/jvm.options",
+                "",
                 "runtime/release",
                 "JAVA_VERSION=\"25\"",
                 "runtime/bin/java",

@@ -20,10 +20,7 @@ import io.garboard.etcd.rpc.AuthUserGrantRoleRequest;
 import io.garboard.etcd.rpc.PutRequest;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.function.Consumer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -77,17 +74,12 @@ final class ConsoleTest {
                 .replace("garboard Version: ", "");
         List<ServerKind> kinds =
                 List.of(ServerKind.GARBOARD_LMDB, ServerKind.GARBOARD_SQLITE, ServerKind.GARBOARD_LMDB);
-        List<ServerProcess> members = new ArrayList<>();
-        Consumer<ServerProcess> prepare = member -> {
-            members.add(member);
-            if (members.size() == 1) {
-                member.environment(Map.of("GARBOARD_CONSOLE_LISTEN_URL", console));
-            } else if (members.size() == 3) {
-                member.release(earlier);
-            }
-        };
-        try (ClusterProcesses cluster = ClusterProcesses.launch(kinds, prepare);
+        try (ClusterProcesses cluster = ClusterProcesses.launch(
+                        kinds, member -> member.release(member.name().endsWith("3") ? earlier : null));
                 Browser browser = new Browser(console)) {
+            cluster.member(1).stop();
+            cluster.member(1).startWithoutWaiting("--console-listen-url=" + console);
+            cluster.member(1).awaitReady();
             browser.open("cluster");
             browser.await("#view table", "lmdb " + version);
             browser.await("#view table", "sqlite " + version);
