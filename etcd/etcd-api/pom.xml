@@ -11,7 +11,7 @@
   </parent>
   <artifactId>etcd-api</artifactId>
   <name>Garboard :: etcd-api</name>
-  <description>etcd's wire contract: .proto files and the code generated from them.</description>
+  <description>etcd's wire contract: .proto files, the code generated from them, and shorthands for transactions.</description>
 
   <dependencies>
     <dependency>
@@ -29,7 +29,6 @@
     <dependency>
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
-      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>

@@ -13,8 +13,8 @@ import io.garboard.etcd.rpc.CompactionResponse;
 import io.garboard.etcd.rpc.DeleteRangeRequest;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.RangeRequest;
-import io.garboard.etcd.rpc.RequestOp;
 import io.garboard.etcd.rpc.TxnRequest;
+import io.garboard.etcd.txn.Txns;
 import io.garboard.etcd.wire.DeleteRangeResponse;
 import io.garboard.etcd.wire.PutResponse;
 import io.garboard.etcd.wire.RangeResponse;
@@ -49,19 +49,12 @@ final class EncryptedKv implements KvService {
             call.sendPlain(now);
         } else if (request.getIgnoreValue() && now.isReencrypting()) {
             // The value that stays has to be encrypted anew, which takes a transaction.
-            TxnRequest alone = TxnRequest.newBuilder()
-                    .addSuccess(RequestOp.newBuilder().setRequestPut(request))
-                    .build();
-            txn(context, alone, callback.map(EncryptedKv::putOfTxn), tries);
+            TxnRequest alone =
+                    TxnRequest.newBuilder().addSuccess(Txns.put(request)).build();
+            txn(context, alone, callback.map(Txns::onlyPut), tries);
         } else {
             call.sendEncrypted();
         }
-    }
-
-    private static PutResponse putOfTxn(TxnResponse response) {
-        return response.getResponses(0).getResponsePut().toBuilder()
-                .setHeader(response.getHeader())
-                .build();
     }
 
     private final class PutCall extends EncryptedCall<PutRequest, PutResponse> {

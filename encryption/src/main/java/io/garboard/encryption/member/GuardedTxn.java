@@ -5,12 +5,11 @@ import io.garboard.core.error.EtcdError;
 import io.garboard.core.service.KvService;
 import io.garboard.encryption.member.EncryptionRules.UnusableValueException;
 import io.garboard.etcd.rpc.Compare;
-import io.garboard.etcd.rpc.Compare.CompareResult;
-import io.garboard.etcd.rpc.Compare.CompareTarget;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.etcd.rpc.RequestOp;
 import io.garboard.etcd.rpc.TxnRequest;
+import io.garboard.etcd.txn.Txns;
 import io.garboard.etcd.wire.RangeResponse;
 import io.garboard.etcd.wire.TxnResponse;
 import java.util.ArrayList;
@@ -68,7 +67,7 @@ final class GuardedTxn {
             TxnRequest encrypt(EncryptionRules current) throws UnusableValueException {
                 return TxnRequest.newBuilder()
                         .addAllCompare(values.guards())
-                        .addSuccess(RequestOp.newBuilder().setRequestTxn(TxnEncryption.encrypt(request, current)))
+                        .addSuccess(Txns.txn(TxnEncryption.encrypt(request, current)))
                         .build();
             }
 
@@ -88,9 +87,7 @@ final class GuardedTxn {
 
     private void answer(TxnResponse response) {
         if (response.getSucceeded()) {
-            call.callback.succeed(response.getResponses(0).getResponseTxn().toBuilder()
-                    .setHeader(response.getHeader())
-                    .build());
+            call.callback.succeed(Txns.onlyTxn(response));
         } else if (attempts < ATTEMPTS_MAX) {
             start();
         } else {
@@ -129,7 +126,7 @@ final class GuardedTxn {
             if (!TxnEncryption.comparesSecret(compare, rules)) {
                 decided.addCompare(compare);
             } else if (!values.holds(compare)) {
-                decided.addCompare(StoredValues.never(compare.getKey()));
+                decided.addCompare(Txns.never(compare.getKey()));
             }
         }
         return decided.addAllSuccess(decide(request.getSuccessList(), values, rules))
@@ -141,15 +138,10 @@ final class GuardedTxn {
         List<RequestOp> decided = new ArrayList<>(branch.size());
         for (RequestOp op : branch) {
             if (op.hasRequestTxn()) {
-                decided.add(RequestOp.newBuilder()
-                        .setRequestTxn(decide(op.getRequestTxn(), values, rules))
-                        .build());
+                decided.add(Txns.txn(decide(op.getRequestTxn(), values, rules)));
             } else if (op.hasRequestPut() && TxnEncryption.takesValueOver(op.getRequestPut(), rules)) {
-                decided.add(RequestOp.newBuilder()
-                        .setRequestPut(withValue(
-                                op.getRequestPut(),
-                                values.value(op.getRequestPut().getKey())))
-                        .build());
+                PutRequest put = op.getRequestPut();
+                decided.add(Txns.put(withValue(put, values.value(put.getKey()))));
             } else {
                 decided.add(op);
             }
@@ -223,9 +215,10 @@ final class GuardedTxn {
         TxnRequest read() {
             TxnRequest.Builder request = TxnRequest.newBuilder();
             for (Place place : places) {
-                request.addSuccess(RequestOp.newBuilder()
-                        .setRequestRange(
-                                RangeRequest.newBuilder().setKey(place.key).setRangeEnd(place.rangeEnd)));
+                request.addSuccess(Txns.range(RangeRequest.newBuilder()
+                        .setKey(place.key)
+                        .setRangeEnd(place.rangeEnd)
+                        .build()));
             }
             return request.build();
         }
@@ -254,16 +247,16 @@ final class GuardedTxn {
             List<Row> found = rows.getOrDefault(place, List.of());
             for (Row row : found) {
                 if (!holds(compare, row.value)) {
-                    guards.add(unchanged(row.key, row.modRevision));
+                    guards.add(Txns.unchanged(row.key, row.modRevision));
                     return false;
                 }
             }
             if (place.rangeEnd.isEmpty()) {
-                guards.add(unchanged(place.key, found.isEmpty() ? 0 : found.get(0).modRevision));
+                guards.add(Txns.unchanged(place.key, found.isEmpty() ? 0 : found.get(0).modRevision));
             } else {
-                guards.add(nothingNewer(place));
+                guards.add(Txns.nothingNewer(place.key, place.rangeEnd, revision));
                 if (!found.isEmpty()) {
-                    guards.add(unchanged(found.get(0).key, found.get(0).modRevision));
+                    guards.add(Txns.unchanged(found.get(0).key, found.get(0).modRevision));
                 }
             }
             return !found.isEmpty();
@@ -284,42 +277,13 @@ final class GuardedTxn {
         @Nullable
         ByteString value(ByteString key) {
             List<Row> found = rows.getOrDefault(new Place(key, ByteString.EMPTY), List.of());
-            guards.add(unchanged(key, found.isEmpty() ? 0 : found.get(0).modRevision));
+            guards.add(Txns.unchanged(key, found.isEmpty() ? 0 : found.get(0).modRevision));
             return found.isEmpty() ? null : found.get(0).value;
         }
 
         /** What must hold for the answers given to be right still. */
         Set<Compare> guards() {
             return guards;
-        }
-
-        private static Compare unchanged(ByteString key, long modRevision) {
-            return Compare.newBuilder()
-                    .setKey(key)
-                    .setTarget(CompareTarget.MOD)
-                    .setResult(CompareResult.EQUAL)
-                    .setModRevision(modRevision)
-                    .build();
-        }
-
-        private Compare nothingNewer(Place place) {
-            return Compare.newBuilder()
-                    .setKey(place.key)
-                    .setRangeEnd(place.rangeEnd)
-                    .setTarget(CompareTarget.MOD)
-                    .setResult(CompareResult.LESS)
-                    .setModRevision(revision + 1)
-                    .build();
-        }
-
-        /** A comparison that never holds. */
-        static Compare never(ByteString key) {
-            return Compare.newBuilder()
-                    .setKey(key)
-                    .setTarget(CompareTarget.VERSION)
-                    .setResult(CompareResult.LESS)
-                    .setVersion(0)
-                    .build();
         }
     }
 }

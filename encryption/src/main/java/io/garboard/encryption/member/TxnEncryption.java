@@ -8,6 +8,7 @@ import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.etcd.rpc.RequestOp;
 import io.garboard.etcd.rpc.TxnRequest;
+import io.garboard.etcd.txn.Txns;
 import io.garboard.etcd.wire.RangeResponse;
 import io.garboard.etcd.wire.ResponseOp;
 import io.garboard.etcd.wire.TxnResponse;
@@ -106,21 +107,11 @@ final class TxnEncryption {
         for (RequestOp op : branch) {
             encrypted.add(
                     switch (op.getRequestCase()) {
-                        case REQUEST_PUT ->
-                            RequestOp.newBuilder()
-                                    .setRequestPut(EncryptedKv.encrypt(op.getRequestPut(), rules))
-                                    .build();
-                        case REQUEST_TXN ->
-                            RequestOp.newBuilder()
-                                    .setRequestTxn(encrypt(op.getRequestTxn(), rules))
-                                    .build();
+                        case REQUEST_PUT -> Txns.put(EncryptedKv.encrypt(op.getRequestPut(), rules));
+                        case REQUEST_TXN -> Txns.txn(encrypt(op.getRequestTxn(), rules));
                         case REQUEST_RANGE -> {
                             SortByValue sort = sort(op.getRequestRange(), rules);
-                            yield sort == null
-                                    ? op
-                                    : RequestOp.newBuilder()
-                                            .setRequestRange(sort.request())
-                                            .build();
+                            yield sort == null ? op : Txns.range(sort.request());
                         }
                         case REQUEST_DELETE_RANGE, REQUEST_NOT_SET -> op;
                     });

@@ -13,6 +13,7 @@ import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.etcd.rpc.RequestOp;
 import io.garboard.etcd.rpc.TxnRequest;
+import io.garboard.etcd.txn.Txns;
 import io.garboard.etcd.wire.DeleteRangeResponse;
 import io.garboard.etcd.wire.PutResponse;
 import io.garboard.etcd.wire.RangeResponse;
@@ -95,14 +96,7 @@ final class GuardedKv implements KvService {
         } else if (!now.rules().allow(request)) {
             callback.fail(EtcdError.ENCRYPTION_CHANGED);
         } else {
-            guard(
-                    context,
-                    now,
-                    RequestOp.newBuilder().setRequestPut(request).build(),
-                    callback,
-                    response -> response.getResponses(0).getResponsePut().toBuilder()
-                            .setHeader(response.getHeader())
-                            .build());
+            guard(context, now, Txns.put(request), callback, Txns::onlyPut);
         }
     }
 
@@ -117,14 +111,7 @@ final class GuardedKv implements KvService {
         } else if (!now.rules().allow(request)) {
             callback.fail(EtcdError.ENCRYPTION_CHANGED);
         } else {
-            guard(
-                    context,
-                    now,
-                    RequestOp.newBuilder().setRequestTxn(request).build(),
-                    callback,
-                    response -> response.getResponses(0).getResponseTxn().toBuilder()
-                            .setHeader(response.getHeader())
-                            .build());
+            guard(context, now, Txns.txn(request), callback, Txns::onlyTxn);
         }
     }
 

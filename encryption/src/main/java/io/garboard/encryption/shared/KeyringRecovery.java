@@ -6,10 +6,8 @@ import io.garboard.core.service.Answers;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.RequestContext;
 import io.garboard.encryption.shared.ProxyRegister.Register;
-import io.garboard.etcd.rpc.Compare;
-import io.garboard.etcd.rpc.Compare.CompareResult;
-import io.garboard.etcd.rpc.Compare.CompareTarget;
 import io.garboard.etcd.rpc.TxnRequest;
+import io.garboard.etcd.txn.Txns;
 import io.garboard.etcd.wire.TxnResponse;
 import java.io.IOException;
 import java.util.LinkedHashSet;
@@ -123,12 +121,7 @@ final class KeyringRecovery {
 
         // Another proxy may have encrypted a value with the stored keyring since the scan.
         for (Prefix prefix : Prefix.of(stored.state())) {
-            txn.addCompare(Compare.newBuilder()
-                    .setKey(prefix.start())
-                    .setRangeEnd(prefix.end())
-                    .setTarget(CompareTarget.MOD)
-                    .setResult(CompareResult.LESS)
-                    .setModRevision(revision + 1));
+            txn.addCompare(Txns.nothingNewer(prefix.start(), prefix.end(), revision));
         }
         TxnResponse response = Answers.await(callback -> upstream.txn(RequestContext.INTERNAL, txn.build(), callback));
         if (!response.getSucceeded()) {

@@ -22,10 +22,10 @@ import io.garboard.encryption.shared.ProxyRegister.Registered;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.Compare;
 import io.garboard.etcd.rpc.Compare.CompareResult;
-import io.garboard.etcd.rpc.Compare.CompareTarget;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.RequestOp;
 import io.garboard.etcd.rpc.TxnRequest;
+import io.garboard.etcd.txn.Txns;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -337,12 +337,8 @@ public final class SharedEncryption implements EncryptionService, AutoCloseable 
 
     /** Holds as long as no proxy has come since the others were asked. */
     private Compare nobodyNew() {
-        return Compare.newBuilder()
-                .setKey(ProxyRegister.PREFIX)
+        return Txns.createRevision(ProxyRegister.PREFIX, CompareResult.LESS, askedRevision + 1)
                 .setRangeEnd(ProxyRegister.PREFIX_END)
-                .setTarget(CompareTarget.CREATE)
-                .setResult(CompareResult.LESS)
-                .setCreateRevision(askedRevision + 1)
                 .build();
     }
 
@@ -378,19 +374,15 @@ public final class SharedEncryption implements EncryptionService, AutoCloseable 
     }
 
     private static RequestOp putIfUnchanged(KeyValue row) {
-        return RequestOp.newBuilder()
-                .setRequestTxn(TxnRequest.newBuilder()
-                        .addCompare(Compare.newBuilder()
-                                .setKey(row.getKey())
-                                .setTarget(CompareTarget.MOD)
-                                .setResult(CompareResult.EQUAL)
-                                .setModRevision(row.getModRevision()))
-                        .addSuccess(RequestOp.newBuilder()
-                                .setRequestPut(PutRequest.newBuilder()
-                                        .setKey(row.getKey())
-                                        .setValue(row.getValue())
-                                        .setIgnoreLease(true))))
+        PutRequest put = PutRequest.newBuilder()
+                .setKey(row.getKey())
+                .setValue(row.getValue())
+                .setIgnoreLease(true)
                 .build();
+        return Txns.txn(TxnRequest.newBuilder()
+                .addCompare(Txns.unchanged(row.getKey(), row.getModRevision()))
+                .addSuccess(Txns.put(put))
+                .build());
     }
 
     /** If encryption is turned off between its announcement and its start, the keyring goes after a re-encryption too. */

@@ -10,11 +10,9 @@ import io.garboard.encryption.cipher.CiphertextHeader;
 import io.garboard.encryption.keyring.Keyring;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.Compare;
-import io.garboard.etcd.rpc.Compare.CompareResult;
-import io.garboard.etcd.rpc.Compare.CompareTarget;
-import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.etcd.rpc.RequestOp;
+import io.garboard.etcd.txn.Txns;
 import io.garboard.etcd.wire.RangeResponse;
 import java.io.IOException;
 import java.util.stream.Stream;
@@ -40,9 +38,8 @@ record SharedState(
     static final ByteString KEY = ProxyKeys.ENCRYPTION;
 
     /** Reads the key. */
-    static final RequestOp READ = RequestOp.newBuilder()
-            .setRequestRange(RangeRequest.newBuilder().setKey(KEY))
-            .build();
+    static final RequestOp READ =
+            Txns.range(RangeRequest.newBuilder().setKey(KEY).build());
 
     /** Where nothing was ever encrypted. */
     static final SharedState NONE = of(EncryptionState.getDefaultInstance(), 0);
@@ -115,17 +112,10 @@ record SharedState(
 
     /** Holds as long as this is the state. */
     Compare isCurrent() {
-        return Compare.newBuilder()
-                .setKey(KEY)
-                .setTarget(CompareTarget.MOD)
-                .setResult(CompareResult.EQUAL)
-                .setModRevision(modRevision)
-                .build();
+        return Txns.unchanged(KEY, modRevision);
     }
 
     static RequestOp write(EncryptionState next) {
-        return RequestOp.newBuilder()
-                .setRequestPut(PutRequest.newBuilder().setKey(KEY).setValue(next.toByteString()))
-                .build();
+        return Txns.put(KEY, next.toByteString());
     }
 }

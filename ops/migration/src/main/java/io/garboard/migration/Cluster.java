@@ -11,16 +11,13 @@ import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
 import io.garboard.core.service.SnapshotStream;
 import io.garboard.etcd.mvcc.KeyValue;
-import io.garboard.etcd.rpc.Compare;
-import io.garboard.etcd.rpc.Compare.CompareResult;
-import io.garboard.etcd.rpc.Compare.CompareTarget;
 import io.garboard.etcd.rpc.DeleteRangeRequest;
 import io.garboard.etcd.rpc.HashKVRequest;
 import io.garboard.etcd.rpc.HashKVResponse;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.RangeRequest;
-import io.garboard.etcd.rpc.RequestOp;
 import io.garboard.etcd.rpc.TxnRequest;
+import io.garboard.etcd.txn.Txns;
 import io.garboard.etcd.wire.RangeResponse;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
@@ -73,13 +70,8 @@ public record Cluster(String name, Member member, RequestContext context) {
      */
     long settledRevision() throws IOException {
         TxnRequest txn = TxnRequest.newBuilder()
-                .addCompare(Compare.newBuilder()
-                        .setKey(ANY)
-                        .setTarget(CompareTarget.VERSION)
-                        .setResult(CompareResult.LESS)
-                        .setVersion(0))
-                .addSuccess(RequestOp.newBuilder()
-                        .setRequestPut(PutRequest.newBuilder().setKey(ANY)))
+                .addCompare(Txns.never(ANY))
+                .addSuccess(Txns.put(ANY, ByteString.EMPTY))
                 .build();
         return ask(member.kv()::txn, txn).getHeader().getRevision();
     }

@@ -4,13 +4,9 @@ import com.google.protobuf.ByteString;
 import io.garboard.core.service.CopyMark;
 import io.garboard.core.service.Takeover;
 import io.garboard.etcd.mvcc.KeyValue;
-import io.garboard.etcd.rpc.Compare;
-import io.garboard.etcd.rpc.Compare.CompareResult;
-import io.garboard.etcd.rpc.Compare.CompareTarget;
-import io.garboard.etcd.rpc.DeleteRangeRequest;
-import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.RequestOp;
 import io.garboard.etcd.rpc.TxnRequest;
+import io.garboard.etcd.txn.Txns;
 import java.io.IOException;
 import java.util.List;
 
@@ -58,7 +54,8 @@ final class Promotion {
 
     /** Has the target be in use; false if it was given up. */
     boolean promote() throws IOException {
-        return ifCopy(delete(CopyMark.KEY), delete(Takeover.SWITCHING_KEY), put(Takeover.KEY, sourceId)) || isDone();
+        return ifCopy(Txns.delete(CopyMark.KEY), Txns.delete(Takeover.SWITCHING_KEY), Txns.put(Takeover.KEY, sourceId))
+                || isDone();
     }
 
     /**
@@ -67,7 +64,7 @@ final class Promotion {
      * @throws IOException if it has nothing to do with the source: then another one may be about to take over
      */
     boolean ruleOut() throws IOException {
-        if (ifCopy(put(CopyMark.KEY, givenUp)) || givenUp.equals(target.value(CopyMark.KEY))) {
+        if (ifCopy(Txns.put(CopyMark.KEY, givenUp)) || givenUp.equals(target.value(CopyMark.KEY))) {
             return true;
         }
         if (isDone()) {
@@ -77,29 +74,13 @@ final class Promotion {
                 + ", and has not taken over from it");
     }
 
-    private static RequestOp delete(ByteString key) {
-        return RequestOp.newBuilder()
-                .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(key))
-                .build();
-    }
-
-    private static RequestOp put(ByteString key, ByteString value) {
-        return RequestOp.newBuilder()
-                .setRequestPut(PutRequest.newBuilder().setKey(key).setValue(value))
-                .build();
-    }
-
     /** Makes changes unless something has become of the copy since; whether they were made now. */
     private boolean ifCopy(RequestOp... changes) throws IOException {
         if (!isPossible()) {
             return false;
         }
         TxnRequest txn = TxnRequest.newBuilder()
-                .addCompare(Compare.newBuilder()
-                        .setKey(CopyMark.KEY)
-                        .setTarget(CompareTarget.MOD)
-                        .setResult(CompareResult.EQUAL)
-                        .setModRevision(markRevision))
+                .addCompare(Txns.unchanged(CopyMark.KEY, markRevision))
                 .addAllSuccess(List.of(changes))
                 .build();
         return target.ask(target.member().kv()::txn, txn).getSucceeded();

@@ -1,5 +1,6 @@
 package io.garboard.migration;
 
+import com.google.protobuf.ByteString;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.service.CopyMark;
 import io.garboard.core.service.ResponseCallback;
@@ -8,11 +9,10 @@ import io.garboard.etcd.mvcc.Event.EventType;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.Compare;
 import io.garboard.etcd.rpc.Compare.CompareResult;
-import io.garboard.etcd.rpc.Compare.CompareTarget;
-import io.garboard.etcd.rpc.DeleteRangeRequest;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.RequestOp;
 import io.garboard.etcd.rpc.TxnRequest;
+import io.garboard.etcd.txn.Txns;
 import io.garboard.etcd.wire.TxnResponse;
 import io.garboard.migration.RevisionStream.Change;
 import java.io.IOException;
@@ -44,12 +44,7 @@ final class RevisionWriter {
     private static final long PAUSE_MILLIS = 500;
 
     /** Nothing of the past may come late to a cluster that has taken over. */
-    private static final Compare IS_COPY = Compare.newBuilder()
-            .setKey(CopyMark.KEY)
-            .setTarget(CompareTarget.VERSION)
-            .setResult(CompareResult.GREATER)
-            .setVersion(0)
-            .build();
+    private static final Compare IS_COPY = Txns.exists(CopyMark.KEY);
 
     private final Cluster target;
     private final Scheduler scheduler;
@@ -222,45 +217,29 @@ final class RevisionWriter {
                 .addCompare(IS_COPY)
                 .addAllCompare(isNotMade(change))
                 .addAllCompare(predecessors.areMade());
-        List<RequestOp> operations = new ArrayList<>();
-        for (Event event : change.events()) {
-            operations.add(operation(event));
-        }
-        return txn.addAllSuccess(operations).build();
+        change.events().forEach(event -> txn.addSuccess(operation(event)));
+        return txn.build();
     }
 
     private static RequestOp operation(Event event) {
         KeyValue row = event.getKv();
-        RequestOp.Builder operation = RequestOp.newBuilder();
         if (event.getType() == EventType.DELETE) {
-            return operation
-                    .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(row.getKey()))
-                    .build();
+            return Txns.delete(row.getKey());
         }
-        return operation
-                .setRequestPut(PutRequest.newBuilder()
-                        .setKey(row.getKey())
-                        .setValue(row.getValue())
-                        .setLease(row.getLease()))
-                .build();
+        return Txns.put(PutRequest.newBuilder()
+                .setKey(row.getKey())
+                .setValue(row.getValue())
+                .setLease(row.getLease())
+                .build());
     }
 
     /** Its first key is as it was before: a key that was deleted may be there again since. */
     private static List<Compare> isNotMade(Change change) {
         Event first = change.events().get(0);
-        Compare.Builder compare = Compare.newBuilder().setKey(first.getKv().getKey());
-        Compare older = compare.setTarget(CompareTarget.MOD)
-                .setResult(CompareResult.LESS)
-                .setModRevision(change.revision())
-                .build();
-        if (first.getType() != EventType.DELETE) {
-            return List.of(older);
-        }
-        Compare there = compare.setTarget(CompareTarget.VERSION)
-                .setResult(CompareResult.GREATER)
-                .setVersion(0)
-                .build();
-        return List.of(older, there);
+        ByteString key = first.getKv().getKey();
+        Compare older =
+                Txns.modRevision(key, CompareResult.LESS, change.revision()).build();
+        return first.getType() == EventType.DELETE ? List.of(older, Txns.exists(key)) : List.of(older);
     }
 
     /**
@@ -304,19 +283,10 @@ final class RevisionWriter {
             List<Compare> compares = new ArrayList<>();
             Event last = put;
             if (last != null) {
-                compares.add(Compare.newBuilder()
-                        .setKey(last.getKv().getKey())
-                        .setTarget(CompareTarget.MOD)
-                        .setResult(CompareResult.EQUAL)
-                        .setModRevision(last.getKv().getModRevision())
-                        .build());
+                compares.add(Txns.unchanged(last.getKv().getKey(), last.getKv().getModRevision()));
             }
             for (Event deletion : deletions) {
-                compares.add(Compare.newBuilder()
-                        .setKey(deletion.getKv().getKey())
-                        .setTarget(CompareTarget.VERSION)
-                        .setResult(CompareResult.EQUAL)
-                        .setVersion(0)
+                compares.add(Txns.version(deletion.getKv().getKey(), CompareResult.EQUAL, 0)
                         .build());
             }
             return compares;

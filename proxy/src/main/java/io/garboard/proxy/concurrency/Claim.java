@@ -2,9 +2,9 @@ package io.garboard.proxy.concurrency;
 
 import com.google.protobuf.ByteString;
 import io.garboard.etcd.mvcc.KeyValue;
-import io.garboard.etcd.rpc.RequestOp;
 import io.garboard.etcd.rpc.ResponseHeader;
 import io.garboard.etcd.rpc.TxnRequest;
+import io.garboard.etcd.txn.Txns;
 import io.garboard.etcd.wire.TxnResponse;
 
 /**
@@ -32,8 +32,9 @@ record Claim(Contenders contenders, long lease, ByteString key, long createRevis
 
     /** Deletes the key of a call that waits. */
     TxnRequest deletion() {
-        return Transactions.ifPutAt(key, joined.getRevision())
-                .addSuccess(Transactions.delete(key))
+        return TxnRequest.newBuilder()
+                .addCompare(Txns.unchanged(key, joined.getRevision()))
+                .addSuccess(Txns.delete(key))
                 .build();
     }
 
@@ -44,7 +45,7 @@ record Claim(Contenders contenders, long lease, ByteString key, long createRevis
     TxnRequest deletionUnlessFirst() {
         return contenders
                 .ifNoneBefore(createRevision)
-                .addFailure(RequestOp.newBuilder().setRequestTxn(deletion()))
+                .addFailure(Txns.txn(deletion()))
                 .build();
     }
 }

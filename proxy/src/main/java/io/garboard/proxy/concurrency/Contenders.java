@@ -3,15 +3,14 @@ package io.garboard.proxy.concurrency;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.garboard.etcd.mvcc.KeyValue;
-import io.garboard.etcd.rpc.Compare;
 import io.garboard.etcd.rpc.Compare.CompareResult;
-import io.garboard.etcd.rpc.Compare.CompareTarget;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.etcd.rpc.RangeRequest.SortOrder;
 import io.garboard.etcd.rpc.RangeRequest.SortTarget;
 import io.garboard.etcd.rpc.RequestOp;
 import io.garboard.etcd.rpc.TxnRequest;
+import io.garboard.etcd.txn.Txns;
 import io.garboard.etcd.wire.RangeResponse;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -63,12 +62,14 @@ record Contenders(ByteString name) {
             again.setValue(value);
         }
         List<RequestOp> reads = List.of(
-                Transactions.range(RangeRequest.newBuilder().setKey(key).setKeysOnly(true)),
-                Transactions.range(all().setCountOnly(true)));
-        return Transactions.ifCreatedAt(key, 0)
-                .addSuccess(Transactions.put(first))
+                Txns.range(
+                        RangeRequest.newBuilder().setKey(key).setKeysOnly(true).build()),
+                Txns.range(all().setCountOnly(true).build()));
+        return TxnRequest.newBuilder()
+                .addCompare(Txns.createRevision(key, CompareResult.EQUAL, 0))
+                .addSuccess(Txns.put(first.build()))
                 .addAllSuccess(reads)
-                .addFailure(Transactions.put(again))
+                .addFailure(Txns.put(again.build()))
                 .addAllFailure(reads)
                 .build();
     }
@@ -94,12 +95,8 @@ record Contenders(ByteString name) {
     /** Succeeds if no key was created before this revision. */
     TxnRequest.Builder ifNoneBefore(long createRevision) {
         return TxnRequest.newBuilder()
-                .addCompare(Compare.newBuilder()
-                        .setKey(from())
-                        .setRangeEnd(to())
-                        .setTarget(CompareTarget.CREATE)
-                        .setResult(CompareResult.GREATER)
-                        .setCreateRevision(createRevision - 1));
+                .addCompare(Txns.createRevision(from(), CompareResult.GREATER, createRevision - 1)
+                        .setRangeEnd(to()));
     }
 
     private RangeRequest.Builder all() {

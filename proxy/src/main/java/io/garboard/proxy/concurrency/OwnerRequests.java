@@ -14,9 +14,11 @@ import io.garboard.etcd.election.ResignResponse;
 import io.garboard.etcd.lock.UnlockRequest;
 import io.garboard.etcd.lock.UnlockResponse;
 import io.garboard.etcd.mvcc.KeyValue;
+import io.garboard.etcd.rpc.Compare.CompareResult;
 import io.garboard.etcd.rpc.DeleteRangeRequest;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.TxnRequest;
+import io.garboard.etcd.txn.Txns;
 import io.garboard.etcd.wire.DeleteRangeResponse;
 import io.garboard.etcd.wire.RangeResponse;
 import io.garboard.etcd.wire.TxnResponse;
@@ -77,7 +79,7 @@ final class OwnerRequests {
                 .setIgnoreLease(leader.getLease() == 0);
         kv.txn(
                 context,
-                ifLeads(leader).addSuccess(Transactions.put(put)).build(),
+                ifLeads(leader).addSuccess(Txns.put(put.build())).build(),
                 new Answer<TxnResponse>(reply, response -> {
                     if (response.getSucceeded()) {
                         reply.succeed(ProclaimResponse.newBuilder()
@@ -98,7 +100,7 @@ final class OwnerRequests {
         LeaderKey leader = request.getLeader();
         kv.txn(
                 context,
-                ifLeads(leader).addSuccess(Transactions.delete(leader.getKey())).build(),
+                ifLeads(leader).addSuccess(Txns.delete(leader.getKey())).build(),
                 new Answer<TxnResponse>(
                         reply,
                         response -> reply.succeed(ResignResponse.newBuilder()
@@ -107,7 +109,8 @@ final class OwnerRequests {
     }
 
     private static TxnRequest.Builder ifLeads(LeaderKey leader) {
-        return Transactions.ifCreatedAt(leader.getKey(), leader.getRev());
+        return TxnRequest.newBuilder()
+                .addCompare(Txns.createRevision(leader.getKey(), CompareResult.EQUAL, leader.getRev()));
     }
 
     /** What the member says to a request that was made for another one. */

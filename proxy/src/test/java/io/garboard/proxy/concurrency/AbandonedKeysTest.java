@@ -7,6 +7,7 @@ import io.garboard.core.error.EtcdError;
 import io.garboard.core.service.RequestContext;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.TxnRequest;
+import io.garboard.etcd.txn.Txns;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -27,8 +28,9 @@ final class AbandonedKeysTest {
     }
 
     private void abandon(ByteString key, long revision) {
-        TxnRequest deletion = Transactions.ifPutAt(key, revision)
-                .addSuccess(Transactions.delete(key))
+        TxnRequest deletion = TxnRequest.newBuilder()
+                .addCompare(Txns.unchanged(key, revision))
+                .addSuccess(Txns.delete(key))
                 .build();
         abandoned.delete(key, revision, deletion, RequestContext.INTERNAL);
     }

@@ -1,0 +1,92 @@
+package io.garboard.etcd.txn;
+
+import com.google.protobuf.ByteString;
+import io.garboard.etcd.rpc.Compare;
+import io.garboard.etcd.rpc.Compare.CompareResult;
+import io.garboard.etcd.rpc.Compare.CompareTarget;
+import io.garboard.etcd.rpc.DeleteRangeRequest;
+import io.garboard.etcd.rpc.PutRequest;
+import io.garboard.etcd.rpc.RangeRequest;
+import io.garboard.etcd.rpc.RequestOp;
+import io.garboard.etcd.rpc.TxnRequest;
+import io.garboard.etcd.wire.PutResponse;
+import io.garboard.etcd.wire.TxnResponse;
+
+/** Comparisons and operations of transactions. A key that does not exist has 0 as its version and revisions. */
+public final class Txns {
+
+    private Txns() {}
+
+    public static Compare.Builder version(ByteString key, CompareResult result, long version) {
+        return compare(key, CompareTarget.VERSION, result).setVersion(version);
+    }
+
+    public static Compare.Builder createRevision(ByteString key, CompareResult result, long revision) {
+        return compare(key, CompareTarget.CREATE, result).setCreateRevision(revision);
+    }
+
+    public static Compare.Builder modRevision(ByteString key, CompareResult result, long revision) {
+        return compare(key, CompareTarget.MOD, result).setModRevision(revision);
+    }
+
+    /** Holds if the key was last put at exactly this revision. */
+    public static Compare unchanged(ByteString key, long modRevision) {
+        return modRevision(key, CompareResult.EQUAL, modRevision).build();
+    }
+
+    /** Holds if no key of the range was put after this revision. */
+    public static Compare nothingNewer(ByteString key, ByteString rangeEnd, long revision) {
+        return modRevision(key, CompareResult.LESS, revision + 1)
+                .setRangeEnd(rangeEnd)
+                .build();
+    }
+
+    public static Compare exists(ByteString key) {
+        return version(key, CompareResult.GREATER, 0).build();
+    }
+
+    /** A comparison that never holds. */
+    public static Compare never(ByteString key) {
+        return version(key, CompareResult.LESS, 0).build();
+    }
+
+    private static Compare.Builder compare(ByteString key, CompareTarget target, CompareResult result) {
+        return Compare.newBuilder().setKey(key).setTarget(target).setResult(result);
+    }
+
+    public static RequestOp range(RangeRequest range) {
+        return RequestOp.newBuilder().setRequestRange(range).build();
+    }
+
+    public static RequestOp put(PutRequest put) {
+        return RequestOp.newBuilder().setRequestPut(put).build();
+    }
+
+    public static RequestOp put(ByteString key, ByteString value) {
+        return put(PutRequest.newBuilder().setKey(key).setValue(value).build());
+    }
+
+    public static RequestOp delete(ByteString key) {
+        return RequestOp.newBuilder()
+                .setRequestDeleteRange(DeleteRangeRequest.newBuilder().setKey(key))
+                .build();
+    }
+
+    public static RequestOp txn(TxnRequest txn) {
+        return RequestOp.newBuilder().setRequestTxn(txn).build();
+    }
+
+    /** The response to a put that was sent as a transaction's only operation. */
+    public static PutResponse onlyPut(TxnResponse outer) {
+        return outer.getResponses(0).getResponsePut().toBuilder()
+                .setHeader(outer.getHeader())
+                .build();
+    }
+
+    /** The same for a nested transaction. */
+    public static TxnResponse onlyTxn(TxnResponse outer) {
+        return outer.getResponses(0).getResponseTxn().toBuilder()
+                .setHeader(outer.getHeader())
+                .build();
+    }
+}

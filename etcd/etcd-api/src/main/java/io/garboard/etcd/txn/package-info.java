@@ -1,0 +1,5 @@
+/** Shorthands for etcd's messages, written by hand. */
+@NullMarked
+package io.garboard.etcd.txn;
+
+import org.jspecify.annotations.NullMarked;
