@@ -4,6 +4,7 @@ import static io.garboard.spi.encryption.KeyServiceException.Kind.INVALID_ANSWER
 import static io.garboard.spi.encryption.KeyServiceException.Kind.UNAVAILABLE;
 import static io.garboard.spi.encryption.KeyServiceException.Kind.WRONG_KEY;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.garboard.spi.encryption.KeyServiceException;
 import io.garboard.spi.encryption.KeyServiceStatus;
 import java.util.Optional;
@@ -364,17 +365,7 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
     public void close() {
         closed = true;
         thread.interrupt();
-        boolean interrupted = false;
-        while (thread.isAlive()) {
-            try {
-                thread.join();
-            } catch (InterruptedException e) {
-                interrupted = true;
-            }
-        }
+        Uninterruptibles.joinUninterruptibly(thread);
         forget();
-        if (interrupted) {
-            Thread.currentThread().interrupt();
-        }
     }
 }

@@ -1,6 +1,6 @@
 package io.garboard.encryption.local;
 
-import java.io.ByteArrayOutputStream;
+import io.garboard.encryption.aead.WipedOutput;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
@@ -32,7 +32,7 @@ final class KeyFileFormat {
 
     /** The text, in an array for the caller to wipe. */
     static byte[] write(List<LocalKey> keys) {
-        WipedOutput out = new WipedOutput();
+        WipedOutput out = new WipedOutput(1 << 16);
         out.writeBytes((HEADING + "\n").getBytes(StandardCharsets.US_ASCII));
         for (LocalKey key : keys) {
             byte[] encoded = Base64.getEncoder().encode(key.bytes());
@@ -145,19 +145,5 @@ final class KeyFileFormat {
 
     private static String ascii(byte[] text, int start, int end) {
         return new String(text, start, end - start, StandardCharsets.US_ASCII);
-    }
-
-    /** A buffer whose arrays can be wiped; large enough that it never grows for a file of a few keys. */
-    private static final class WipedOutput extends ByteArrayOutputStream {
-
-        WipedOutput() {
-            super(1 << 16);
-        }
-
-        byte[] takeAll() {
-            byte[] all = toByteArray();
-            Arrays.fill(buf, (byte) 0);
-            return all;
-        }
     }
 }

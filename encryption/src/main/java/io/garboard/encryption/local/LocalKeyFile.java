@@ -2,7 +2,6 @@ package io.garboard.encryption.local;
 
 import io.garboard.encryption.config.TextFiles;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
@@ -173,12 +172,8 @@ public final class LocalKeyFile {
         byte[] text = KeyFileFormat.write(keys);
         boolean written = false;
         // createTempFile gives mode 0600 where there are modes.
-        try (FileChannel channel = FileChannel.open(temporary, StandardOpenOption.WRITE)) {
-            ByteBuffer buffer = ByteBuffer.wrap(text);
-            while (buffer.hasRemaining()) {
-                channel.write(buffer);
-            }
-            channel.force(true);
+        try {
+            Files.write(temporary, text, StandardOpenOption.WRITE, StandardOpenOption.SYNC);
             written = true;
             return temporary;
         } finally {

@@ -125,7 +125,7 @@ final class EncryptionController implements AutoCloseable {
             LOG.info(
                     "secret prefixes are now {}, previously {}: stored values are rewritten in the background",
                     settings.prefixes(),
-                    texts(state.getSecretPrefixesList()));
+                    MemberEncryption.texts(state.getSecretPrefixesList()));
             return 1;
         }
         if (keyring == null) {
@@ -150,14 +150,10 @@ final class EncryptionController implements AutoCloseable {
                             + " members are {}, in effect is {}",
                     settings.prefixes(),
                     dissenters,
-                    texts(state.getSecretPrefixesList()));
+                    MemberEncryption.texts(state.getSecretPrefixesList()));
         }
         lastDissenters = dissenters;
         return dissenters.isEmpty() || (core.encryptsAtOnce() && state.getVersion() == 0);
-    }
-
-    private static List<String> texts(List<ByteString> prefixes) {
-        return prefixes.stream().map(ByteString::toStringUtf8).toList();
     }
 
     private long activate(EncryptionState state, Keyring keyring)

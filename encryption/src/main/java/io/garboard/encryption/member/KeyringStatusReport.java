@@ -1,8 +1,8 @@
 package io.garboard.encryption.member;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.google.protobuf.ByteString;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.command.Reencryption;
 import io.garboard.core.service.EncryptionService;
@@ -10,9 +10,6 @@ import io.garboard.core.service.EncryptionService.MemberAnswer;
 import io.garboard.encryption.keyring.Keyring;
 import io.garboard.encryption.keyring.KeyringUnwrapper;
 import io.garboard.encryption.keyring.KeyringUnwrapper.ServiceStatus;
-import java.io.IOException;
-import java.io.StringWriter;
-import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -105,82 +102,60 @@ final class KeyringStatusReport {
         EncryptionState state = core.state();
         List<MemberAnswer> members = peers.ask();
         Keyring keyring = MemberEncryption.keyringOf(state);
-        StringWriter text = new StringWriter();
-        try (JsonGenerator json = new JsonFactory().createGenerator(text)) {
-            json.writeStartObject();
-            if (keyring != null) {
-                write(json, keyring);
-                if (keyring.newest().number() > keyring.activeEpoch()) {
-                    write(json, "activationBlockedBy", PeerEncryptionPoll.obstaclesToActivation(keyring, members));
-                }
-                if (PeerEncryptionPoll.retirementCandidate(state, keyring) != null) {
-                    write(json, "retirementBlockedBy", PeerEncryptionPoll.obstaclesToRetirement(state, members));
-                }
+        ObjectNode json = JsonNodeFactory.instance.objectNode();
+        if (keyring != null) {
+            write(json, keyring);
+            if (keyring.newest().number() > keyring.activeEpoch()) {
+                json.putPOJO("activationBlockedBy", PeerEncryptionPoll.obstaclesToActivation(keyring, members));
             }
-            write(json, "encryptedPrefixes", texts(state.getSecretPrefixesList()));
-            write(json, "decryptingPrefixes", texts(state.getFormerPrefixesList()));
-            write(json, "membersWithOtherConfig", peers.dissenters(members));
-            if (state.hasReencryption()) {
-                write(json, state.getReencryption());
+            if (PeerEncryptionPoll.retirementCandidate(state, keyring) != null) {
+                json.putPOJO("retirementBlockedBy", PeerEncryptionPoll.obstaclesToRetirement(state, members));
             }
-            write(json, unwrapper.serviceStatus());
-            json.writeEndObject();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
         }
-        return text.toString();
+        json.putPOJO("encryptedPrefixes", MemberEncryption.texts(state.getSecretPrefixesList()));
+        json.putPOJO("decryptingPrefixes", MemberEncryption.texts(state.getFormerPrefixesList()));
+        json.putPOJO("membersWithOtherConfig", peers.dissenters(members));
+        if (state.hasReencryption()) {
+            write(json.putObject("reencryption"), state.getReencryption());
+        }
+        write(json.putObject("keyService"), unwrapper.serviceStatus());
+        return json.toString();
     }
 
-    private static List<String> texts(List<ByteString> prefixes) {
-        return prefixes.stream().map(ByteString::toStringUtf8).toList();
-    }
-
-    private static void write(JsonGenerator json, String name, List<String> texts) throws IOException {
-        json.writeFieldName(name);
-        json.writeArray(texts.toArray(String[]::new), 0, texts.size());
-    }
-
-    private static void write(JsonGenerator json, Keyring keyring) throws IOException {
-        json.writeStringField("keyring", String.valueOf(keyring.id()));
-        json.writeNumberField("generation", keyring.generation());
-        json.writeArrayFieldStart("epochs");
+    private static void write(ObjectNode json, Keyring keyring) {
+        json.put("keyring", String.valueOf(keyring.id()));
+        json.put("generation", keyring.generation());
+        ArrayNode epochs = json.putArray("epochs");
         for (Keyring.Epoch epoch : keyring.epochs()) {
-            json.writeStartObject();
-            json.writeNumberField("epoch", epoch.number());
-            json.writeStringField("state", use(epoch, keyring));
-            json.writeStringField("created", epoch.created().toString());
+            ObjectNode row = epochs.addObject();
+            row.put("epoch", epoch.number());
+            row.put("state", use(epoch, keyring));
+            row.put("created", epoch.created().toString());
             if (epoch.isRetired()) {
-                json.writeStringField("retired", String.valueOf(epoch.retired()));
+                row.put("retired", String.valueOf(epoch.retired()));
             }
-            json.writeStringField("provider", epoch.provider());
-            json.writeStringField("keyId", epoch.keyId());
-            json.writeEndObject();
+            row.put("provider", epoch.provider());
+            row.put("keyId", epoch.keyId());
         }
-        json.writeEndArray();
     }
 
-    private static void write(JsonGenerator json, Reencryption reencryption) throws IOException {
-        json.writeObjectFieldStart("reencryption");
-        json.writeBooleanField("complete", reencryption.getComplete());
+    private static void write(ObjectNode json, Reencryption reencryption) {
+        json.put("complete", reencryption.getComplete());
         if (!reencryption.getComplete()) {
-            json.writeNumberField("revision", EncryptionMetrics.reachedRevision(reencryption));
-            json.writeNumberField("endRevision", reencryption.getEndRevision());
+            json.put("revision", EncryptionMetrics.reachedRevision(reencryption));
+            json.put("endRevision", reencryption.getEndRevision());
         }
-        json.writeNumberField("rewritten", reencryption.getRewritten());
-        json.writeNumberField("unreadable", reencryption.getUnreadable());
-        json.writeEndObject();
+        json.put("rewritten", reencryption.getRewritten());
+        json.put("unreadable", reencryption.getUnreadable());
     }
 
-    private static void write(JsonGenerator json, ServiceStatus service) throws IOException {
-        json.writeObjectFieldStart("keyService");
-        json.writeBooleanField("healthy", service.failure().isEmpty());
-        json.writeStringField("error", service.failure());
-        json.writeStringField("currentKeyId", service.currentKeyId());
-        json.writeBooleanField("rotateKekDue", service.rewrapNeeded());
+    private static void write(ObjectNode json, ServiceStatus service) {
+        json.put("healthy", service.failure().isEmpty());
+        json.put("error", service.failure());
+        json.put("currentKeyId", service.currentKeyId());
+        json.put("rotateKekDue", service.rewrapNeeded());
         if (service.millisSinceAnswer().isPresent()) {
-            json.writeNumberField(
-                    "millisSinceResponse", service.millisSinceAnswer().getAsLong());
+            json.put("millisSinceResponse", service.millisSinceAnswer().getAsLong());
         }
-        json.writeEndObject();
     }
 }

@@ -1,5 +1,6 @@
 package io.garboard.encryption.member;
 
+import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import com.google.protobuf.ByteString;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.encryption.KeyPrefixes;
@@ -43,7 +44,10 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
     private final ValueCipher cipher;
     private final EncryptionMetrics metrics = new EncryptionMetrics();
     private final ThreadLocal<EncodedKeyValue> rowViews = ThreadLocal.withInitial(EncodedKeyValue::new);
-    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(MemberEncryption::daemon);
+    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(new ThreadFactoryBuilder()
+            .setNameFormat("encryption-timer")
+            .setDaemon(true)
+            .build());
     final @Nullable EncryptionController controller;
     private final @Nullable KeyringAdminService keyringAdmin;
     private ByteString keyring = ByteString.EMPTY;
@@ -92,14 +96,12 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
         return encryption;
     }
 
-    private static Thread daemon(Runnable task) {
-        Thread thread = new Thread(task, "encryption-timer");
-        thread.setDaemon(true);
-        return thread;
+    public static List<ByteString> bytes(List<String> texts) {
+        return texts.stream().map(ByteString::copyFromUtf8).toList();
     }
 
-    static List<ByteString> bytes(List<String> texts) {
-        return texts.stream().map(ByteString::copyFromUtf8).toList();
+    public static List<String> texts(List<ByteString> bytes) {
+        return bytes.stream().map(ByteString::toStringUtf8).toList();
     }
 
     /** No key service is configured. */

@@ -4,12 +4,12 @@ import static io.garboard.spi.encryption.KeyServiceException.Kind.REFUSED;
 import static io.garboard.spi.encryption.KeyServiceException.Kind.UNAVAILABLE;
 import static io.garboard.spi.encryption.KeyServiceException.Kind.WRONG_KEY;
 
+import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import io.garboard.encryption.aead.AesGcmWrapping;
 import io.garboard.spi.encryption.KeyEncryptionService;
 import io.garboard.spi.encryption.KeyServiceException;
 import io.garboard.spi.encryption.KeyServiceStatus;
 import io.garboard.spi.encryption.WrappedKey;
-import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.InvalidKeyException;
 import java.security.Key;
@@ -21,6 +21,7 @@ import java.util.Collections;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
@@ -57,11 +58,15 @@ final class KeyStoreKeyService implements KeyEncryptionService {
         this.timeoutMillis = timeoutMillis;
         this.random = random;
         ThreadPoolExecutor pool = new ThreadPoolExecutor(
-                CALLS_MAX, CALLS_MAX, 10, TimeUnit.SECONDS, new ArrayBlockingQueue<>(WAITING_MAX), task -> {
-                    Thread thread = new Thread(task, "keystore");
-                    thread.setDaemon(true);
-                    return thread;
-                });
+                CALLS_MAX,
+                CALLS_MAX,
+                10,
+                TimeUnit.SECONDS,
+                new ArrayBlockingQueue<>(WAITING_MAX),
+                new ThreadFactoryBuilder()
+                        .setNameFormat("keystore")
+                        .setDaemon(true)
+                        .build());
         pool.allowCoreThreadTimeOut(true);
         this.calls = pool;
     }
@@ -138,13 +143,13 @@ final class KeyStoreKeyService implements KeyEncryptionService {
         return key;
     }
 
-    private <T> T limited(Call<T> call) throws KeyServiceException {
+    private <T> T limited(Callable<T> call) throws KeyServiceException {
         if (closed) {
             throw new IllegalStateException("closed");
         }
         Future<T> result;
         try {
-            result = calls.submit(call::call);
+            result = calls.submit(call);
         } catch (RejectedExecutionException e) {
             throw unavailable("is not responding: " + (CALLS_MAX + WAITING_MAX) + " calls are still blocked", e);
         }
@@ -179,10 +184,6 @@ final class KeyStoreKeyService implements KeyEncryptionService {
 
     private KeyServiceException unavailable(String what, Throwable cause) {
         return new KeyServiceException(UNAVAILABLE, opener.name() + " " + what, cause);
-    }
-
-    private interface Call<T> {
-        T call() throws KeyServiceException, IOException, GeneralSecurityException;
     }
 
     @Override

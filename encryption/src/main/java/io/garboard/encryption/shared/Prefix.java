@@ -19,10 +19,6 @@ record Prefix(ByteString start) {
                 .toList();
     }
 
-    static List<String> texts(List<ByteString> prefixes) {
-        return prefixes.stream().map(ByteString::toStringUtf8).toList();
-    }
-
     /** The first key behind all of its keys; a single zero byte if there is none. */
     ByteString end() {
         for (int last = start.size() - 1; last >= 0; last--) {

@@ -1,6 +1,5 @@
 package io.garboard.encryption.shared;
 
-import com.google.protobuf.ByteString;
 import io.garboard.core.command.EncryptionChange;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.command.RewriteRows;
@@ -17,6 +16,7 @@ import io.garboard.core.service.EncryptionService;
 import io.garboard.core.service.Member;
 import io.garboard.core.service.MemberView;
 import io.garboard.core.service.ResponseCallback;
+import io.garboard.encryption.member.MemberEncryption;
 import io.garboard.encryption.shared.ProxyRegister.Register;
 import io.garboard.encryption.shared.ProxyRegister.Registered;
 import io.garboard.etcd.mvcc.KeyValue;
@@ -253,8 +253,7 @@ public final class SharedEncryption implements EncryptionService, AutoCloseable 
      * @param configured prefixes that this proxy is to encrypt
      */
     public Member guarded(List<String> configured) {
-        KeyPrefixes prefixes =
-                KeyPrefixes.of(configured.stream().map(ByteString::copyFromUtf8).toList());
+        KeyPrefixes prefixes = KeyPrefixes.of(MemberEncryption.bytes(configured));
         return new MemberView(
                 upstream,
                 new GuardedKv(upstream.kv(), this, shared, prefixes),
@@ -411,7 +410,7 @@ public final class SharedEncryption implements EncryptionService, AutoCloseable 
         TxnRequest.Builder txn = TxnRequest.newBuilder().addCompare(now.isCurrent());
         try {
             var unused = Answers.<EncryptionState>await(callback -> shared.replace(txn, List.of(), next, callback));
-            LOG.info("no encrypted values remain under {}", Prefix.texts(state.getFormerPrefixesList()));
+            LOG.info("no encrypted values remain under {}", MemberEncryption.texts(state.getFormerPrefixesList()));
         } catch (RefusedException e) {
             if (e.error() != EtcdError.ENCRYPTION_CHANGED) {
                 throw e;

@@ -2,7 +2,9 @@ package io.garboard.encryption.vault;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import io.garboard.spi.encryption.KeyServiceException;
+import java.net.http.HttpResponse;
 import java.util.Arrays;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -23,11 +25,10 @@ final class TokenRenewal implements AutoCloseable {
     private final VaultClient client;
     private final VaultToken token;
     private final LongSupplier nanoTime;
-    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(task -> {
-        Thread thread = new Thread(task, "vault-token-renewal");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(new ThreadFactoryBuilder()
+            .setNameFormat("vault-token-renewal")
+            .setDaemon(true)
+            .build());
 
     // Guarded by this.
     private String scheduledToken = "";
@@ -90,13 +91,14 @@ final class TokenRenewal implements AutoCloseable {
 
     private boolean renew() throws KeyServiceException {
         status = "; its token is not renewed (no response)";
-        VaultClient.Answer answer = client.post("auth/token/renew-self", EMPTY_OBJECT);
-        long granted = VaultJson.number(answer.body(), "auth", "lease_duration").orElse(0L);
+        HttpResponse<byte[]> answer = client.post("auth/token/renew-self", EMPTY_OBJECT);
+        long granted = VaultJson.number(answer.body(), "/auth/lease_duration");
         // The response repeats the token.
         Arrays.fill(answer.body(), (byte) 0);
-        if (answer.status() != 200) {
-            status = "; its token is not renewed (status " + answer.status() + ")";
-            warn("was not renewed (status " + answer.status() + "): check that Vault is unsealed and the token is valid"
+        if (answer.statusCode() != 200) {
+            status = "; its token is not renewed (status " + answer.statusCode() + ")";
+            warn("was not renewed (status " + answer.statusCode()
+                    + "): check that Vault is unsealed and the token is valid"
                     + " and renewable, or set renewToken: false");
             return false;
         }

@@ -57,23 +57,12 @@ final class VaultClient {
                 + namespace.map(name -> ", namespace " + name).orElse("");
     }
 
-    /** An answer, whatever its status. The caller wipes the body. */
-    record Answer(HttpResponse<byte[]> response) {
-
-        int status() {
-            return response.statusCode();
-        }
-
-        byte[] body() {
-            return response.body();
-        }
-    }
-
-    Answer get(String path) throws KeyServiceException {
+    /** Returns the response whatever its status, as {@link #post} does. The caller wipes the body. */
+    HttpResponse<byte[]> get(String path) throws KeyServiceException {
         return send(path, HttpRequest.newBuilder().GET());
     }
 
-    Answer post(String path, byte[] body) throws KeyServiceException {
+    HttpResponse<byte[]> post(String path, byte[] body) throws KeyServiceException {
         return send(
                 path,
                 HttpRequest.newBuilder()
@@ -81,7 +70,7 @@ final class VaultClient {
                         .POST(BodyPublishers.ofByteArray(body)));
     }
 
-    private Answer send(String path, HttpRequest.Builder request) throws KeyServiceException {
+    private HttpResponse<byte[]> send(String path, HttpRequest.Builder request) throws KeyServiceException {
         request.uri(address.resolve("/v1/" + path))
                 .timeout(Duration.ofMillis(timeoutMillis))
                 .header("X-Vault-Request", "true")
@@ -90,7 +79,7 @@ final class VaultClient {
         CompletableFuture<HttpResponse<byte[]>> pending =
                 client().sendAsync(request.build(), BodyHandlers.ofByteArray());
         try {
-            return new Answer(pending.get(timeoutMillis, TimeUnit.MILLISECONDS));
+            return pending.get(timeoutMillis, TimeUnit.MILLISECONDS);
         } catch (ExecutionException e) {
             throw new KeyServiceException(UNAVAILABLE, name() + " is unreachable: " + e.getCause(), e);
         } catch (TimeoutException e) {

@@ -6,12 +6,13 @@ import static io.garboard.spi.encryption.KeyServiceException.Kind.UNAVAILABLE;
 import static io.garboard.spi.encryption.KeyServiceException.Kind.WRONG_KEY;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.garboard.encryption.vault.VaultClient.Answer;
+import com.fasterxml.jackson.databind.node.BooleanNode;
 import io.garboard.spi.encryption.ContextBinding;
 import io.garboard.spi.encryption.KeyEncryptionService;
 import io.garboard.spi.encryption.KeyServiceException;
 import io.garboard.spi.encryption.KeyServiceStatus;
 import io.garboard.spi.encryption.WrappedKey;
+import java.net.http.HttpResponse;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.regex.Matcher;
@@ -58,8 +59,9 @@ final class VaultKeyService implements KeyEncryptionService {
 
     @Override
     public byte[] unwrap(WrappedKey wrapped, byte[] context) throws KeyServiceException {
-        Answer answer = call("decrypt", request(context).field("ciphertext", ciphertext(wrapped)), WRONG_KEY);
-        byte[] bound = VaultJson.bytes(answer.body(), "data", "plaintext").orElse(new byte[0]);
+        HttpResponse<byte[]> answer =
+                call("decrypt", request(context).field("ciphertext", ciphertext(wrapped)), WRONG_KEY);
+        byte[] bound = VaultJson.bytes(answer.body(), "/data/plaintext");
         try {
             if (bound.length == 0) {
                 throw invalid("decrypt", "no plaintext");
@@ -101,8 +103,8 @@ final class VaultKeyService implements KeyEncryptionService {
         return bytes;
     }
 
-    private WrappedKey wrapped(Answer answer) throws KeyServiceException {
-        String ciphertext = VaultJson.text(answer.body(), "data", "ciphertext").orElse("");
+    private WrappedKey wrapped(HttpResponse<byte[]> answer) throws KeyServiceException {
+        String ciphertext = VaultJson.at(answer.body(), "/data/ciphertext").asText();
         Matcher matcher = CIPHERTEXT.matcher(ciphertext);
         if (!matcher.matches() || ciphertext.length() > WrappedKey.BYTES_MAX) {
             throw invalid("encrypt or rewrap", "no ciphertext of the form vault:vN:BASE64");
@@ -127,7 +129,7 @@ final class VaultKeyService implements KeyEncryptionService {
     }
 
     /** @param onBadRequest what status 400 means: Vault answers it to whatever it cannot do with its arguments */
-    private Answer call(String operation, VaultJson.Writer request, KeyServiceException.Kind onBadRequest)
+    private HttpResponse<byte[]> call(String operation, VaultJson.Writer request, KeyServiceException.Kind onBadRequest)
             throws KeyServiceException {
         checkOpen();
         byte[] body = request.done();
@@ -138,15 +140,16 @@ final class VaultKeyService implements KeyEncryptionService {
         }
     }
 
-    private Answer good(String operation, Answer answer, KeyServiceException.Kind onBadRequest)
+    private HttpResponse<byte[]> good(
+            String operation, HttpResponse<byte[]> answer, KeyServiceException.Kind onBadRequest)
             throws KeyServiceException {
         KeyServiceException.Kind kind =
-                switch (answer.status()) {
+                switch (answer.statusCode()) {
                     case 200 -> null;
                     case 400 -> onBadRequest;
                     case 401, 403, 404, 405 -> REFUSED;
                     case 412, 429, 472, 473 -> UNAVAILABLE;
-                    default -> answer.status() >= 500 ? UNAVAILABLE : INVALID_ANSWER;
+                    default -> answer.statusCode() >= 500 ? UNAVAILABLE : INVALID_ANSWER;
                 };
         if (kind == null) {
             return answer;
@@ -154,10 +157,10 @@ final class VaultKeyService implements KeyEncryptionService {
         throw new KeyServiceException(
                 kind,
                 client.name() + " answered " + operation + " of key " + mount + "/" + keyName + " with status "
-                        + answer.status() + errors(answer));
+                        + answer.statusCode() + errors(answer));
     }
 
-    private static String errors(Answer answer) {
+    private static String errors(HttpResponse<byte[]> answer) {
         String errors = String.join("; ", VaultJson.errors(answer.body())).replaceAll("\\p{Cntrl}+", " ");
         if (errors.isEmpty()) {
             return "";
@@ -169,12 +172,12 @@ final class VaultKeyService implements KeyEncryptionService {
     public KeyServiceStatus check() throws KeyServiceException {
         checkOpen();
         String token = renewal == null ? "" : renewal.renewIfDue();
-        Answer answer = good("reading", client.get(mount + "/keys/" + keyName), REFUSED);
-        long latest = VaultJson.number(answer.body(), "data", "latest_version").orElse(0L);
+        HttpResponse<byte[]> answer = good("reading", client.get(mount + "/keys/" + keyName), REFUSED);
+        long latest = VaultJson.number(answer.body(), "/data/latest_version");
         if (latest < 1) {
             throw invalid("reading", "no latest_version");
         }
-        if (!VaultJson.flag(answer.body(), "data", "supports_encryption").orElse(true)) {
+        if (VaultJson.at(answer.body(), "/data/supports_encryption").equals(BooleanNode.FALSE)) {
             throw new KeyServiceException(
                     REFUSED, "key " + mount + "/" + keyName + " of " + client.name() + " does not encrypt");
         }

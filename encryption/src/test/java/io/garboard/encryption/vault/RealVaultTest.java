@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -63,7 +64,8 @@ final class RealVaultTest {
 
     private String issueToken(String settings) throws Exception {
         byte[] created = vault.post("auth/token/create", "{'policies':['garboard']," + settings + "}");
-        String token = VaultJson.text(created, "auth", "client_token").orElseThrow();
+        String token = Objects.requireNonNull(
+                VaultJson.at(created, "/auth/client_token").textValue());
         Files.writeString(tokenFile, token);
         return token;
     }
@@ -115,8 +117,8 @@ final class RealVaultTest {
     }
 
     private static boolean isRenewed(String lookup) throws KeyServiceException {
-        return VaultJson.number(vault.post("auth/token/lookup", lookup), "data", "last_renewal_time")
-                .isPresent();
+        return VaultJson.at(vault.post("auth/token/lookup", lookup), "/data/last_renewal_time")
+                .isIntegralNumber();
     }
 
     @Test

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.URI;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -92,8 +93,8 @@ final class VaultServer implements AutoCloseable {
 
     /** Sends a request as root; single quotes in the JSON stand for double quotes. */
     byte[] post(String path, String json) throws KeyServiceException {
-        VaultClient.Answer answer = admin.post(path, json.replace('\'', '"').getBytes(US_ASCII));
-        assertThat(answer.status())
+        HttpResponse<byte[]> answer = admin.post(path, json.replace('\'', '"').getBytes(US_ASCII));
+        assertThat(answer.statusCode())
                 .as("%s: %s", path, VaultJson.errors(answer.body()))
                 .isIn(200, 204);
         return answer.body();
