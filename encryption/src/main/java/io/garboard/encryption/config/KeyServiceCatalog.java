@@ -13,7 +13,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.TreeMap;
 
@@ -41,13 +40,6 @@ public final class KeyServiceCatalog {
                         + provider.getClass().getName());
             }
         }
-    }
-
-    /** Those that {@link ServiceLoader} finds with {@code loader}. */
-    public static KeyServiceCatalog load(ClassLoader loader) {
-        return new KeyServiceCatalog(ServiceLoader.load(KeyEncryptionServiceProvider.class, loader).stream()
-                .map(ServiceLoader.Provider::get)
-                .toList());
     }
 
     /** The names, in order. */

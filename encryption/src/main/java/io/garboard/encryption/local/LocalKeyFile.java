@@ -101,18 +101,11 @@ public final class LocalKeyFile {
         }
     }
 
-    /** The ids of its keys, oldest first. */
-    public List<String> keyIds() throws IOException {
-        List<LocalKey> keys = read();
-        wipe(keys);
-        return keys.stream().map(LocalKey::id).toList();
-    }
-
     /**
      * The keys, oldest first, for the caller to wipe.
      *
      * @throws NoSuchFileException if there is no file
-     * @throws ReadableByOthersException if others may read or write it
+     * @throws BadKeyFileException if others may read or write it
      * @throws BadKeyFileException if it is no key file
      */
     List<LocalKey> read() throws IOException {
@@ -137,7 +130,7 @@ public final class LocalKeyFile {
         }
         Set<PosixFilePermission> permissions = view.readAttributes().permissions();
         if (!OWNER_ONLY.containsAll(permissions) && !isSharedByRoot()) {
-            throw new ReadableByOthersException("key file " + path + " has mode "
+            throw new BadKeyFileException("key file " + path + " has mode "
                     + PosixFilePermissions.toString(permissions)
                     + ", so users other than its owner can access it: run chmod 0600 " + path
                     + " (on a Secret volume, set defaultMode: 0440), and if somebody may have read it, rotate the key");
@@ -205,17 +198,7 @@ public final class LocalKeyFile {
         keys.forEach(LocalKey::wipe);
     }
 
-    /** Others than the owner may read or write the file. */
-    public static final class ReadableByOthersException extends IOException {
-
-        private static final long serialVersionUID = 1;
-
-        ReadableByOthersException(String message) {
-            super(message);
-        }
-    }
-
-    /** The file is no key file, or damaged. */
+    /** The file is no key file, is damaged, or is accessible to others than its owner. */
     public static final class BadKeyFileException extends IOException {
 
         private static final long serialVersionUID = 1;

@@ -88,7 +88,7 @@ final class LocalKeyService implements KeyEncryptionService {
                             + ": restore it, or create a new one with 'garboard keyring init-local --file " + path
                             + "'",
                     e);
-        } catch (LocalKeyFile.ReadableByOthersException | LocalKeyFile.BadKeyFileException e) {
+        } catch (LocalKeyFile.BadKeyFileException e) {
             throw new KeyServiceException(REFUSED, String.valueOf(e.getMessage()));
         } catch (IOException e) {
             throw new KeyServiceException(UNAVAILABLE, "cannot read key file " + path + ": " + e, e);

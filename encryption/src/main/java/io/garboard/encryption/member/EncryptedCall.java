@@ -76,6 +76,16 @@ abstract class EncryptedCall<Q, T> implements ResponseCallback<T> {
         return false;
     }
 
+    /** Sends the request, encrypted if it concerns secret values. */
+    final void start() {
+        EncryptionRules now = rules.current();
+        if (concerns(now)) {
+            sendEncrypted();
+        } else {
+            sendPlain(now);
+        }
+    }
+
     /** {@code now} says that the request concerns no secret values. */
     final void sendPlain(EncryptionRules now) {
         sentWith = now;

@@ -91,13 +91,7 @@ final class EncryptedKv implements KvService {
 
     @Override
     public void range(RequestContext context, RangeRequest request, ResponseCallback<RangeResponse> callback) {
-        EncryptionRules now = rules.current();
-        RangeCall call = new RangeCall(context, request, null, callback);
-        if (call.concerns(now)) {
-            call.sendEncrypted();
-        } else {
-            call.sendPlain(now);
-        }
+        new RangeCall(context, request, null, callback).start();
     }
 
     /** Rows go out as they are stored only where nothing is to be decrypted. */
@@ -183,13 +177,7 @@ final class EncryptedKv implements KvService {
             inner.deleteRange(context, request, callback);
             return;
         }
-        EncryptionRules now = rules.current();
-        DeleteCall call = new DeleteCall(context, request, callback);
-        if (call.concerns(now)) {
-            call.sendEncrypted();
-        } else {
-            call.sendPlain(now);
-        }
+        new DeleteCall(context, request, callback).start();
     }
 
     private final class DeleteCall extends EncryptedCall<DeleteRangeRequest, DeleteRangeResponse> {

@@ -4,6 +4,8 @@ import com.google.protobuf.ByteString;
 import io.garboard.core.command.EncryptionChange;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.error.EtcdError;
+import io.garboard.core.service.Answers;
+import io.garboard.core.service.Answers.RefusedException;
 import io.garboard.core.service.EncryptionService;
 import io.garboard.core.service.ResponseCallback;
 import io.garboard.encryption.cipher.ValueCipher;
@@ -15,8 +17,8 @@ import io.garboard.encryption.keyring.UnwrappedKeyring;
 import io.garboard.spi.encryption.KeyServiceException;
 import java.time.Instant;
 import java.util.LinkedHashSet;
+import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -235,33 +237,16 @@ public final class KeyringAdminService {
     /** Waits for what comes of a request to the log. */
     static EncryptionState await(Consumer<ResponseCallback<EncryptionState>> request)
             throws OutdatedException, KeyringChangeException, InterruptedException {
-        CompletableFuture<EncryptionState> answer = new CompletableFuture<>();
-        request.accept(new ResponseCallback<>() {
-            @Override
-            public void succeed(EncryptionState response) {
-                answer.complete(response);
-            }
-
-            @Override
-            public void fail(EtcdError error) {
-                answer.completeExceptionally(
-                        error == EtcdError.ENCRYPTION_CHANGED
-                                ? new OutdatedException()
-                                : new KeyringChangeException(error.text()));
-            }
-        });
         try {
-            return answer.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            return Answers.ask(request).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (TimeoutException e) {
             throw new KeyringChangeException("the Raft proposal timed out after " + TIMEOUT_SECONDS + " s");
         } catch (ExecutionException e) {
-            if (e.getCause() instanceof OutdatedException outdated) {
-                throw outdated;
+            EtcdError error = ((RefusedException) Objects.requireNonNull(e.getCause())).error();
+            if (error == EtcdError.ENCRYPTION_CHANGED) {
+                throw new OutdatedException();
             }
-            throw new KeyringChangeException(
-                    e.getCause() instanceof KeyringChangeException refused
-                            ? String.valueOf(refused.getMessage())
-                            : String.valueOf(e.getCause()));
+            throw new KeyringChangeException(error.text());
         }
     }
 }

@@ -57,7 +57,9 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
             EncryptionService core, @Nullable EncryptionSettings settings, @Nullable KeyringUnwrapper unwrapper) {
         this.core = core;
         this.unwrapper = unwrapper;
-        this.keys = unwrapper == null ? new NotConfigured() : unwrapper;
+        this.keys = unwrapper == null
+                ? new FixedKeys(null, "this member was started without --encryption-config")
+                : unwrapper;
         this.configured = settings == null ? KeyPrefixes.NONE : KeyPrefixes.of(bytes(settings.prefixes()));
         this.cache = settings == null
                 ? DecryptedValueCache.NONE
@@ -102,25 +104,6 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
 
     public static List<String> texts(List<ByteString> bytes) {
         return bytes.stream().map(ByteString::toStringUtf8).toList();
-    }
-
-    /** No key service is configured. */
-    private static final class NotConfigured implements UnwrappedKeyring.Source {
-
-        @Override
-        public @Nullable UnwrappedKeyring keyring() {
-            return null;
-        }
-
-        @Override
-        public String reason() {
-            return "this member was started without --encryption-config";
-        }
-
-        @Override
-        public boolean isUnwrapping() {
-            return false;
-        }
     }
 
     /** On a loop of the core, or in the constructor. */

@@ -48,7 +48,7 @@ public final class StateDecryption {
         return new StateDecryption(new EncryptionRules(
                 state,
                 KeyPrefixes.NONE,
-                new Unwrapped(unwrapped),
+                new FixedKeys(unwrapped, ""),
                 () -> keyring,
                 new ValueCipher(new SecureRandom()),
                 new EncryptionMetrics()));
@@ -76,24 +76,5 @@ public final class StateDecryption {
     /** How many values were encrypted, each as often as it was asked for. */
     public long decrypted() {
         return decrypted;
-    }
-
-    /** Everything is there from the beginning. */
-    private record Unwrapped(UnwrappedKeyring all) implements UnwrappedKeyring.Source {
-
-        @Override
-        public @Nullable UnwrappedKeyring keyring() {
-            return all;
-        }
-
-        @Override
-        public String reason() {
-            return "";
-        }
-
-        @Override
-        public boolean isUnwrapping() {
-            return false;
-        }
     }
 }

@@ -3,8 +3,10 @@ package io.garboard.encryption.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.collect.Lists;
 import io.garboard.encryption.config.YamlSection.InvalidConfigException;
 import io.garboard.spi.encryption.KeyEncryptionService;
+import io.garboard.spi.encryption.KeyEncryptionServiceProvider;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,6 +14,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.assertj.core.api.Assertions;
@@ -25,7 +28,7 @@ final class EncryptionConfigFileTest {
     private static final String SERVICE = "keyService:\n  provider: local\n  keyFile: /k\n";
 
     private static final KeyServiceCatalog CATALOG =
-            KeyServiceCatalog.load(EncryptionConfigFileTest.class.getClassLoader());
+            new KeyServiceCatalog(Lists.newArrayList(ServiceLoader.load(KeyEncryptionServiceProvider.class)));
     private final EncryptionConfigFile reader = new EncryptionConfigFile(CATALOG);
 
     @Test

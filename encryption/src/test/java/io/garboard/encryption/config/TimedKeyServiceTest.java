@@ -3,7 +3,9 @@ package io.garboard.encryption.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.collect.Lists;
 import io.garboard.spi.encryption.KeyEncryptionService;
+import io.garboard.spi.encryption.KeyEncryptionServiceProvider;
 import io.garboard.spi.encryption.KeyServiceException;
 import io.garboard.spi.encryption.KeyServiceStatus;
 import io.garboard.spi.encryption.WrappedKey;
@@ -11,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.ServiceLoader;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -70,8 +73,9 @@ final class TimedKeyServiceTest {
     void theCatalogAddsTheDeadline(@TempDir Path directory) throws Exception {
         KeyServiceSettings settings = new KeyServiceSettings(
                 "local", Map.of("keyFile", directory.resolve("keys").toString()), Duration.ofSeconds(3));
-        try (KeyEncryptionService service =
-                KeyServiceCatalog.load(getClass().getClassLoader()).open(settings)) {
+        try (KeyEncryptionService service = new KeyServiceCatalog(
+                        Lists.newArrayList(ServiceLoader.load(KeyEncryptionServiceProvider.class)))
+                .open(settings)) {
             assertThat(service).isInstanceOf(TimedKeyService.class);
         }
     }

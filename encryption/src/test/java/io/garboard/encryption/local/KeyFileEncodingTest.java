@@ -22,7 +22,7 @@ class KeyFileEncodingTest {
         byte[] key = file.read().get(0).bytes();
         Files.writeString(
                 path, "\uFEFF" + Files.readString(path).replace("\n", " \r\n\r\n\t"), Charset.forName(charset));
-        assertThat(file.keyIds()).containsExactly(id);
+        assertThat(file.read()).extracting(LocalKey::id).containsExactly(id);
         assertThat(file.read().get(0).bytes()).isEqualTo(key);
     }
 }

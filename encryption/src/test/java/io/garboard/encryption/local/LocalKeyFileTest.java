@@ -58,7 +58,7 @@ final class LocalKeyFileTest {
     void isNeverOverwritten() throws Exception {
         String id = file.create();
         assertThatThrownBy(file::create).isInstanceOf(FileAlreadyExistsException.class);
-        assertThat(file.keyIds()).containsExactly(id);
+        assertThat(file.read()).extracting(LocalKey::id).containsExactly(id);
         try (Stream<Path> files = Files.list(directory)) {
             assertThat(files).containsExactly(path);
         }
@@ -67,11 +67,11 @@ final class LocalKeyFileTest {
     @Test
     void keepsVersionsInOrder() throws Exception {
         List<String> ids = List.of(file.create(), file.addVersion(), file.addVersion());
-        assertThat(file.keyIds()).isEqualTo(ids);
+        assertThat(file.read()).extracting(LocalKey::id).isEqualTo(ids);
         assertThat(ids.get(2)).startsWith("k3-");
         assertThat(Files.getPosixFilePermissions(path)).isEqualTo(PosixFilePermissions.fromString("rw-------"));
         assertThat(file.removeOldVersions()).isEqualTo(ids.subList(0, 2));
-        assertThat(file.keyIds()).isEqualTo(ids.subList(2, 3));
+        assertThat(file.read()).extracting(LocalKey::id).isEqualTo(ids.subList(2, 3));
     }
 
     @Test
@@ -84,7 +84,7 @@ final class LocalKeyFileTest {
             assertThat(refusal).hasMessageContaining(mode).hasMessageContaining("run chmod 0600 " + path);
         }
         Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("r--------"));
-        assertThat(file.keyIds()).hasSize(1);
+        assertThat(file.read()).extracting(LocalKey::id).hasSize(1);
     }
 
     @Test
@@ -94,7 +94,7 @@ final class LocalKeyFileTest {
         if (Files.getAttribute(path, "unix:uid").equals(0)) {
             Files.setAttribute(path, "unix:gid", 2000);
             file.addVersion();
-            assertThat(file.keyIds()).hasSize(2);
+            assertThat(file.read()).extracting(LocalKey::id).hasSize(2);
             assertThat(Files.getAttribute(path, "unix:gid")).isEqualTo(2000);
             assertThat(Files.getPosixFilePermissions(path)).isEqualTo(PosixFilePermissions.fromString("r--r-----"));
             Files.setAttribute(path, "unix:uid", 65532);
@@ -135,7 +135,7 @@ final class LocalKeyFileTest {
             assertThat(refusal.getMessage()).doesNotContain("AAAA");
         }
         write(heading + "\n# a comment\n" + good);
-        assertThat(file.keyIds()).containsExactly("a");
+        assertThat(file.read()).extracting(LocalKey::id).containsExactly("a");
     }
 
     private void write(String text) throws IOException {

@@ -3,10 +3,13 @@ package io.garboard.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.collect.Lists;
 import io.garboard.encryption.config.KeyServiceCatalog;
+import io.garboard.spi.encryption.KeyEncryptionServiceProvider;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.ServiceLoader;
 import org.junit.jupiter.api.Test;
 
 class BackupConfigTest {
@@ -17,7 +20,8 @@ class BackupConfigTest {
                 "b.yaml",
                 new BackupProviders(
                         List.of(new DirectoryStoreProvider()),
-                        KeyServiceCatalog.load(BackupConfigTest.class.getClassLoader())));
+                        new KeyServiceCatalog(
+                                Lists.newArrayList(ServiceLoader.load(KeyEncryptionServiceProvider.class)))));
     }
 
     @Test

@@ -3,11 +3,13 @@ package io.garboard.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.collect.Lists;
 import io.garboard.encryption.config.KeyServiceCatalog;
 import io.garboard.encryption.config.KeyServiceSettings;
 import io.garboard.encryption.local.LocalKeyFile;
 import io.garboard.spi.backup.BackupStore;
 import io.garboard.spi.backup.BackupStore.NewFile;
+import io.garboard.spi.encryption.KeyEncryptionServiceProvider;
 import io.garboard.spi.encryption.KeyServiceException;
 import io.garboard.tck.backup.BackupStoreTck;
 import java.io.IOException;
@@ -19,6 +21,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.Map;
+import java.util.ServiceLoader;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -46,7 +49,7 @@ class EncryptedStoreTest extends BackupStoreTck {
             return new EncryptedStore(
                     inner,
                     "local",
-                    KeyServiceCatalog.load(EncryptedStoreTest.class.getClassLoader())
+                    new KeyServiceCatalog(Lists.newArrayList(ServiceLoader.load(KeyEncryptionServiceProvider.class)))
                             .open(new KeyServiceSettings(
                                     "local", Map.of("keyFile", file.toString()), Duration.ofSeconds(3))));
         } catch (KeyServiceException e) {
