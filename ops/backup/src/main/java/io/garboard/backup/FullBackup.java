@@ -9,8 +9,9 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
+import java.util.concurrent.LinkedBlockingQueue;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,8 +32,7 @@ final class FullBackup {
     private final InstantSource clock;
     private final TimelineKeeper keeper;
     private volatile long lastSaved;
-    /** Guarded by itself. */
-    private final List<CompletableFuture<BackupFile>> requests = new ArrayList<>();
+    private final BlockingQueue<CompletableFuture<BackupFile>> requests = new LinkedBlockingQueue<>();
 
     FullBackup(
             SavedMember member,
@@ -57,16 +57,14 @@ final class FullBackup {
     /** Has everything saved now. Any thread. */
     CompletableFuture<BackupFile> request() {
         CompletableFuture<BackupFile> request = new CompletableFuture<>();
-        synchronized (requests) {
-            requests.add(request);
-        }
+        requests.add(request);
         return request;
     }
 
     void step() throws IOException, InterruptedException {
         if (!member.service().isChosen(config.member())) {
             spool.end();
-            answer(takeRequests(), null, new IOException(OTHER_MEMBER));
+            fail(takeRequests(), new IOException(OTHER_MEMBER));
             return;
         }
         List<CompletableFuture<BackupFile>> asked = takeRequests();
@@ -81,36 +79,27 @@ final class FullBackup {
             // Also finds out whether the store is there, before the member reads all that it has.
             Catalog known = keeper.audit(timeline);
             BackupFile saved = save(timeline);
-            answer(asked, saved, null);
+            asked.forEach(request -> request.complete(saved));
             deleteSuperfluous(known.only(known.ancestry(timeline.id())::includes), saved);
         } catch (IOException | InterruptedException | RuntimeException e) {
-            answer(asked, null, e);
+            fail(asked, e);
             throw e;
         }
     }
 
     /** Nothing is saved any more; whoever still waits is told. Any thread. */
     void close() {
-        answer(takeRequests(), null, new IOException("this member stops"));
+        fail(takeRequests(), new IOException("this member stops"));
     }
 
     private List<CompletableFuture<BackupFile>> takeRequests() {
-        synchronized (requests) {
-            List<CompletableFuture<BackupFile>> taken = List.copyOf(requests);
-            requests.clear();
-            return taken;
-        }
+        List<CompletableFuture<BackupFile>> taken = new ArrayList<>();
+        requests.drainTo(taken);
+        return taken;
     }
 
-    private static void answer(
-            List<CompletableFuture<BackupFile>> requests, @Nullable BackupFile saved, @Nullable Exception failure) {
-        for (CompletableFuture<BackupFile> request : requests) {
-            if (saved != null) {
-                request.complete(saved);
-            } else if (failure != null) {
-                request.completeExceptionally(failure);
-            }
-        }
+    private static void fail(List<CompletableFuture<BackupFile>> requests, Exception failure) {
+        requests.forEach(request -> request.completeExceptionally(failure));
     }
 
     private boolean isDue(SavedChain saved) {

@@ -23,11 +23,6 @@ public record Proof(Instant time, long revision, Instant fullTime, History histo
             Pattern.compile("(" + BackupFile.TIME_FORM + ")_r(\\d{1,18})_proven-from-(" + BackupFile.TIME_FORM + ")_("
                     + BackupFile.HISTORY_FORM + ")(?:_tl-(" + BackupFile.TIMELINE_FORM + ")_i(\\d{1,18}))?");
 
-    /** A proof of format 2. */
-    public Proof(Instant time, long revision, Instant fullTime, History history) {
-        this(time, revision, fullTime, history, history.toString(), revision);
-    }
-
     public Proof {
         time = time.truncatedTo(ChronoUnit.SECONDS);
         fullTime = fullTime.truncatedTo(ChronoUnit.SECONDS);

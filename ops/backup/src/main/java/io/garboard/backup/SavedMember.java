@@ -2,7 +2,7 @@ package io.garboard.backup;
 
 import io.garboard.core.command.BackupLineage;
 import io.garboard.core.command.BackupMark;
-import io.garboard.core.error.EtcdError;
+import io.garboard.core.service.Answers;
 import io.garboard.core.service.BackupService;
 import io.garboard.core.service.ResponseCallback;
 import io.garboard.etcd.rpc.HashKVResponse;
@@ -11,7 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.concurrent.CompletableFuture;
+import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
 
@@ -53,22 +53,13 @@ public record SavedMember(BackupService service, long clusterId, Path newHistory
     }
 
     private static <T> T await(Consumer<ResponseCallback<T>> request) throws IOException, InterruptedException {
-        CompletableFuture<T> answer = new CompletableFuture<>();
-        request.accept(new ResponseCallback<>() {
-            @Override
-            public void succeed(T response) {
-                answer.complete(response);
-            }
-
-            @Override
-            public void fail(EtcdError error) {
-                answer.completeExceptionally(new IOException("the member does not answer: " + error.text()));
-            }
-        });
         try {
-            return answer.get();
+            return Answers.ask(request).get();
         } catch (ExecutionException e) {
-            throw new IOException(String.valueOf(e.getCause()), e);
+            throw new IOException(
+                    "the member does not answer: "
+                            + Objects.requireNonNull(e.getCause()).getMessage(),
+                    e);
         }
     }
 }

@@ -65,7 +65,7 @@ class CatalogTest {
     void aNameSaysWhatIsInIt() {
         BackupFile full = new BackupFile(START, 1234, 0, HISTORY, 3);
         BackupFile changes = new BackupFile(START.plusSeconds(10), 1260, 1234, HISTORY, 0);
-        Proof proof = new Proof(START.plusSeconds(20), 1260, START, HISTORY);
+        Proof proof = new Proof(START.plusSeconds(20), 1260, START, HISTORY, HISTORY.toString(), 1260);
         assertThat(full.name())
                 .isEqualTo("20261217T093000Z_r1234_full_cdf818194e3a8c32-20261217T093000Z_epoch-3.db.gz");
         assertThat(changes.name())
@@ -100,7 +100,8 @@ class CatalogTest {
 
     @Test
     void aProofShowsThatTheNewestFilesAreMissing() {
-        Catalog catalog = new Catalog(List.of(FULL), List.of(new Proof(START, 120, START, HISTORY)), List.of());
+        Catalog catalog = new Catalog(
+                List.of(FULL), List.of(new Proof(START, 120, START, HISTORY, HISTORY.toString(), 120)), List.of());
         assertThatThrownBy(() -> plan(catalog, new RestoreTarget.Newest()))
                 .hasMessageContainingAll("gap", "--to-revision 100");
     }
@@ -186,7 +187,7 @@ class CatalogTest {
                     Instant late = START.plusSeconds(next + random.nextInt(10_000));
                     files.add(new BackupFile(late, next, 0, HISTORY, 0));
                     if (random.nextInt(3) == 0) {
-                        proofs.add(new Proof(late.plusSeconds(1), next, late, HISTORY));
+                        proofs.add(new Proof(late.plusSeconds(1), next, late, HISTORY, HISTORY.toString(), next));
                     }
                 } else {
                     files.add(changes(revision, next));
