@@ -59,9 +59,21 @@ public record Cluster(String name, Member member, RequestContext context) {
         }
     }
 
+    /** As {@link #ask}, but null if the cluster answers with the {@code expected} error. */
+    <Q, T> @Nullable T askUnless(EtcdError expected, Method<Q, T> method, Q request) throws IOException {
+        try {
+            return ask(method, request);
+        } catch (RefusedException e) {
+            if (e.error() != expected) {
+                throw e;
+            }
+            return null;
+        }
+    }
+
     /** The last revision, of which it is certain that nobody has been told of a later one. */
     long revision() throws IOException {
-        return read(0).getHeader().getRevision();
+        return range(countAt(0)).getHeader().getRevision();
     }
 
     /**
@@ -77,7 +89,7 @@ public record Cluster(String name, Member member, RequestContext context) {
     }
 
     long id() throws IOException {
-        return read(0).getHeader().getClusterId();
+        return range(countAt(0)).getHeader().getClusterId();
     }
 
     /** The value of a key; null if there is no such key. */
@@ -90,21 +102,13 @@ public record Cluster(String name, Member member, RequestContext context) {
     /** Null if there is no such key. */
     @Nullable
     KeyValue find(ByteString key) throws IOException {
-        RangeRequest request = RangeRequest.newBuilder().setKey(key).build();
-        RangeResponse response = ask(member.kv()::range, request);
+        RangeResponse response = range(RangeRequest.newBuilder().setKey(key));
         return response.getKvsCount() == 0 ? null : KeyValue.parseFrom(response.getKvs(0));
     }
 
     /** The number of keys at a revision. */
     long count(long revision) throws IOException {
-        RangeRequest request = RangeRequest.newBuilder()
-                .setKey(ANY)
-                .setRangeEnd(ANY)
-                .setRevision(revision)
-                .setCountOnly(true)
-                .build();
-        RangeResponse response = ask(member.kv()::range, request);
-        return response.getCount();
+        return range(countAt(revision).setRangeEnd(ANY)).getCount();
     }
 
     /** Sets a key to this cluster's id, unless it has that value. */
@@ -122,25 +126,18 @@ public record Cluster(String name, Member member, RequestContext context) {
         var unused = ask(member.kv()::deleteRange, request);
     }
 
-    private RangeResponse read(long revision) throws IOException {
-        RangeRequest request = RangeRequest.newBuilder()
-                .setKey(ANY)
-                .setRevision(revision)
-                .setCountOnly(true)
-                .build();
-        return ask(member.kv()::range, request);
+    private RangeResponse range(RangeRequest.Builder request) throws IOException {
+        return ask(member.kv()::range, request.build());
+    }
+
+    private static RangeRequest.Builder countAt(long revision) {
+        return RangeRequest.newBuilder().setKey(ANY).setRevision(revision).setCountOnly(true);
     }
 
     private boolean isReadable(long revision) throws IOException {
-        try {
-            var unused = read(revision);
-            return true;
-        } catch (RefusedException e) {
-            if (e.error() == EtcdError.COMPACTED) {
-                return false;
-            }
-            throw e;
-        }
+        RangeRequest request = countAt(revision).build();
+        RangeResponse response = askUnless(EtcdError.COMPACTED, member.kv()::range, request);
+        return response != null;
     }
 
     /**

@@ -1,13 +1,13 @@
 package io.garboard.migration;
 
+import com.google.common.hash.HashCode;
+import com.google.common.hash.Hasher;
+import com.google.common.hash.Hashing;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.service.Answers.RefusedException;
-import io.garboard.etcd.mvcc.Event;
 import io.garboard.etcd.rpc.HashKVResponse;
 import io.garboard.migration.RevisionStream.Change;
 import java.io.IOException;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -26,9 +26,9 @@ final class Comparison implements AutoCloseable {
     private final Cluster source;
     private final Cluster target;
     private final long revision;
-    private final MessageDigest digest;
+
     /** What the source has made since, and was not compared yet. */
-    private final Queue<byte[]> changes = new ArrayDeque<>();
+    private final Queue<HashCode> changes = new ArrayDeque<>();
 
     private final RevisionStream made;
 
@@ -37,11 +37,6 @@ final class Comparison implements AutoCloseable {
         this.target = target;
         this.revision = revision;
         this.made = new RevisionStream(target, revision + 1);
-        try {
-            this.digest = MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JDK has SHA-256", e);
-        }
     }
 
     /**
@@ -84,21 +79,20 @@ final class Comparison implements AutoCloseable {
         }
     }
 
-    private byte[] digest(Change change) {
-        for (Event event : change.events()) {
-            digest.update(event.toByteArray());
-        }
-        return digest.digest();
+    private static HashCode digest(Change change) {
+        Hasher digest = Hashing.sha256().newHasher();
+        change.events().forEach(event -> digest.putBytes(event.toByteArray()));
+        return digest.hash();
     }
 
     /** Reads in the target what was added since the last time, all of which is made there, and compares it. */
     void requireSameChanges() throws IOException, InterruptedException {
-        for (byte[] expected = changes.poll(); expected != null; expected = changes.poll()) {
+        for (HashCode expected = changes.poll(); expected != null; expected = changes.poll()) {
             Change found = made.next(ANSWER_MILLIS);
             if (found == null) {
                 throw new IOException(target.name() + " did not report its last write before the timeout");
             }
-            if (!MessageDigest.isEqual(expected, digest(found))) {
+            if (!expected.equals(digest(found))) {
                 throw new IOException(source.name() + " and " + target.name() + " differ at revision "
                         + found.revision() + ". Restart the migration from a new snapshot");
             }

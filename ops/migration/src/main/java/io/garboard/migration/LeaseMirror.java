@@ -1,7 +1,6 @@
 package io.garboard.migration;
 
 import io.garboard.core.error.EtcdError;
-import io.garboard.core.service.Answers.RefusedException;
 import io.garboard.etcd.mvcc.Event;
 import io.garboard.etcd.rpc.LeaseGrantRequest;
 import io.garboard.etcd.rpc.LeaseKeepAliveRequest;
@@ -19,6 +18,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 
 /**
  * Gives the target the source's leases, with their ids and times. There they never end by themselves: as long as somebody
@@ -57,13 +57,7 @@ final class LeaseMirror {
                 .setID(id)
                 .setTTL(found.getGrantedTTL() > 0 ? found.getGrantedTTL() : GONE_TTL_SECONDS)
                 .build();
-        try {
-            var unused = target.ask(target.member().lease()::grant, request);
-        } catch (RefusedException e) {
-            if (e.error() != EtcdError.LEASE_EXISTS) {
-                throw e;
-            }
-        }
+        var unused = target.askUnless(EtcdError.LEASE_EXISTS, target.member().lease()::grant, request);
         // At once: an old one may be about to end.
         renewals.put(id, System.nanoTime());
     }
@@ -114,13 +108,8 @@ final class LeaseMirror {
         for (long id : there) {
             LeaseRevokeRequest request =
                     LeaseRevokeRequest.newBuilder().setID(id).build();
-            try {
-                var unused = target.ask(target.member().lease()::revoke, request);
-            } catch (RefusedException e) {
-                if (e.error() != EtcdError.LEASE_NOT_FOUND) {
-                    throw e;
-                }
-            }
+            var unused =
+                    target.askUnless(EtcdError.LEASE_NOT_FOUND, target.member().lease()::revoke, request);
             renewals.remove(id);
         }
         return true;
@@ -137,10 +126,6 @@ final class LeaseMirror {
     }
 
     private static Set<Long> idsOf(LeaseLeasesResponse leases) {
-        Set<Long> ids = new HashSet<>();
-        for (LeaseStatus lease : leases.getLeasesList()) {
-            ids.add(lease.getID());
-        }
-        return ids;
+        return leases.getLeasesList().stream().map(LeaseStatus::getID).collect(Collectors.toCollection(HashSet::new));
     }
 }

@@ -1,7 +1,6 @@
 package io.garboard.migration;
 
 import io.garboard.core.error.EtcdError;
-import io.garboard.core.service.Answers.RefusedException;
 import io.garboard.core.service.CopyMark;
 import io.garboard.core.service.ProxyKeys;
 import io.garboard.core.service.Takeover;
@@ -120,16 +119,12 @@ public final class Migration implements AutoCloseable {
 
     /** Of users and roles; 0 if authentication is off, {@link #NOT_TOLD} by an etcd 3.4. */
     private static long usersRevision(Cluster cluster) throws IOException {
-        try {
-            AuthStatusResponse status =
-                    cluster.ask(cluster.member().auth()::status, AuthStatusRequest.getDefaultInstance());
-            return status.getEnabled() ? status.getAuthRevision() : 0;
-        } catch (RefusedException e) {
-            if (e.error() == EtcdError.NOT_SERVED) {
-                return NOT_TOLD;
-            }
-            throw e;
+        AuthStatusResponse status = cluster.askUnless(
+                EtcdError.NOT_SERVED, cluster.member().auth()::status, AuthStatusRequest.getDefaultInstance());
+        if (status == null) {
+            return NOT_TOLD;
         }
+        return status.getEnabled() ? status.getAuthRevision() : 0;
     }
 
     private void renew() {
@@ -230,14 +225,8 @@ public final class Migration implements AutoCloseable {
         if (sourceCompacted > targetCompacted && sourceCompacted <= writer.written()) {
             CompactionRequest request =
                     CompactionRequest.newBuilder().setRevision(sourceCompacted).build();
-            try {
-                var unused = target.ask(target.member().kv()::compact, request);
-            } catch (RefusedException e) {
-                if (e.error() != EtcdError.COMPACTED) {
-                    throw e;
-                }
-                // The answer to an earlier attempt was lost.
-            }
+            // It is compacted already if the answer to an earlier attempt was lost.
+            var unused = target.askUnless(EtcdError.COMPACTED, target.member().kv()::compact, request);
             targetCompacted = sourceCompacted;
         }
     }
@@ -310,13 +299,11 @@ public final class Migration implements AutoCloseable {
     /** An etcd ends leases by itself if nobody renews them. */
     private void requireUntouched(long last) throws IOException {
         long reached = target.revision();
-        if (!leaseTrouble.isEmpty() || reached != last) {
-            throw new IOException(
-                    leaseTrouble.isEmpty()
-                            ? target.name() + " is at revision " + reached + " and not " + last
-                                    + ": another client writes to it, or a lease has expired there. Restart the migration"
-                                    + " from a new snapshot"
-                            : leaseTrouble);
+        if (!leaseTrouble.isEmpty()) {
+            throw new IOException(leaseTrouble);
+        }
+        if (reached != last) {
+            throw writer.intruded(reached, last);
         }
     }
 

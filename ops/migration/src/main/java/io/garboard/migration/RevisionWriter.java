@@ -200,7 +200,7 @@ final class RevisionWriter {
         return further;
     }
 
-    private IOException intruded(long found, long expected) {
+    IOException intruded(long found, long expected) {
         return new IOException(target.name() + " is at revision " + found + " and not " + expected
                 + ": another client writes to it, or a lease has expired there. Restart the migration"
                 + " from a new snapshot");
