@@ -56,7 +56,7 @@ public final class BoltFile implements Closeable {
         try {
             Meta meta = Meta.find(path, channel);
             BoltFile file = new BoltFile(path, channel, meta);
-            file.findBuckets(meta.root);
+            new Walk(file, file::addBucket).walk(meta.root);
             done = true;
             return file;
         } finally {
@@ -66,26 +66,17 @@ public final class BoltFile implements Closeable {
         }
     }
 
-    private void findBuckets(long root) throws IOException {
-        new Walk(this, new Walk.Entries() {
-                    @Override
-                    public void bucket(byte[] key, ByteBuffer value) throws IOException {
-                        long page = value.remaining() < Format.ROOT_BYTES ? -1 : value.getLong(value.position());
-                        ByteBuffer inline = null;
-                        if (page == 0) {
-                            inline = PageBuilder.blank(value.remaining() - Format.ROOT_BYTES);
-                            inline.put(value.position(value.position() + Format.ROOT_BYTES))
-                                    .flip();
-                        }
-                        buckets.put(new String(key, StandardCharsets.UTF_8), new BucketRoot(page, inline));
-                    }
-
-                    @Override
-                    public void row(byte[] key, ByteBuffer value) throws IOException {
-                        throw damaged("there is a row among the buckets");
-                    }
-                })
-                .walk(root);
+    private void addBucket(byte[] key, ByteBuffer value, boolean isBucket) throws IOException {
+        if (!isBucket) {
+            throw damaged("there is a row among the buckets");
+        }
+        long page = value.remaining() < Format.ROOT_BYTES ? -1 : value.getLong(value.position());
+        ByteBuffer inline = null;
+        if (page == 0) {
+            inline = PageBuilder.blank(value.remaining() - Format.ROOT_BYTES);
+            inline.put(value.position(value.position() + Format.ROOT_BYTES)).flip();
+        }
+        buckets.put(new String(key, StandardCharsets.UTF_8), new BucketRoot(page, inline));
     }
 
     /** The names of all buckets, in order. */
@@ -118,26 +109,17 @@ public final class BoltFile implements Closeable {
         if (root == null) {
             return;
         }
-        Walk walk = new Walk(this, new Walk.Entries() {
-            @Override
-            public void bucket(byte[] key, ByteBuffer value) throws IOException {
+        Walk walk = new Walk(this, (key, value, isBucket) -> {
+            if (isBucket) {
                 throw damaged("there is a bucket in bucket " + bucket);
             }
-
-            @Override
-            public void row(byte[] key, ByteBuffer value) throws IOException {
-                rows.row(key, value);
-            }
+            rows.row(key, value);
         });
         if (root.inline != null) {
             walk.leaf(root.inline, 0);
         } else {
             walk.walk(root.page);
         }
-    }
-
-    int pageBytes() {
-        return pageBytes;
     }
 
     /** Reads a page with all that it spans; into {@code into} if it has the room. */

@@ -18,9 +18,7 @@ final class Walk {
     /** Takes what is on leaves. */
     interface Entries {
 
-        void bucket(byte[] key, ByteBuffer value) throws IOException;
-
-        void row(byte[] key, ByteBuffer value) throws IOException;
+        void entry(byte[] key, ByteBuffer value, boolean isBucket) throws IOException;
     }
 
     private final BoltFile file;
@@ -115,11 +113,7 @@ final class Walk {
             }
             int limit = page.limit();
             page.limit(valueAt + valueBytes).position(valueAt);
-            if (page.getInt(at) == Format.BUCKET) {
-                entries.bucket(key, page);
-            } else {
-                entries.row(key, page);
-            }
+            entries.entry(key, page, page.getInt(at) == Format.BUCKET);
             page.limit(limit).position(0);
         }
     }

@@ -45,9 +45,9 @@ final class DirectCall implements UpstreamCall {
     }
 
     /** In its frame: 1 byte that says that it is not compressed, 4 bytes of length (big endian), the message. */
-    static ByteBuf frame(MessageLite message, ByteBufAllocator allocator) {
+    static ByteBuf frame(MessageLite message) {
         int size = message.getSerializedSize();
-        ByteBuf frame = allocator.buffer(FRAME_HEADER_BYTES + size);
+        ByteBuf frame = ByteBufAllocator.DEFAULT.buffer(FRAME_HEADER_BYTES + size);
         frame.writeByte(0).writeInt(size);
         try {
             CodedOutputStream out = CodedOutputStream.newInstance(frame.nioBuffer(FRAME_HEADER_BYTES, size));
@@ -67,7 +67,7 @@ final class DirectCall implements UpstreamCall {
     @Override
     public void send(MessageLite request) {
         if (!ended) {
-            connection.send(stream, frame(request, connection.allocator()), false);
+            connection.send(stream, frame(request), false);
         }
     }
 

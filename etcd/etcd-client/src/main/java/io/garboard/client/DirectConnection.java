@@ -2,7 +2,6 @@ package io.garboard.client;
 
 import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -177,10 +176,6 @@ final class DirectConnection implements UpstreamConnection {
         return calls.size() >= http2.local().maxActiveStreams();
     }
 
-    ByteBufAllocator allocator() {
-        return ByteBufAllocator.DEFAULT;
-    }
-
     @Override
     public void call(Opening opening, UpstreamCall.Listener listener, Consumer<UpstreamCall> opened) {
         ChannelHandlerContext current = context;
@@ -218,17 +213,13 @@ final class DirectConnection implements UpstreamConnection {
             // It has failed already, and the listener knows.
             return;
         }
-        send(stream, DirectCall.frame(opening.request(), allocator()), opening.last());
+        send(stream, DirectCall.frame(opening.request()), opening.last());
         opened.accept(call);
     }
 
     /** At once if this is the event loop. Any thread. */
     void execute(Runnable task) {
-        if (loop.inEventLoop()) {
-            task.run();
-        } else {
-            loop.execute(task);
-        }
+        Transport.execute(loop, task);
     }
 
     private Http2Headers headers(Opening opening) {

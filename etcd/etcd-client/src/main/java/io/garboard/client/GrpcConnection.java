@@ -125,11 +125,7 @@ final class GrpcConnection implements UpstreamConnection {
 
     /** At once if this is the event loop. Any thread. */
     void execute(Runnable task) {
-        if (loop.inEventLoop()) {
-            task.run();
-        } else {
-            loop.execute(task);
-        }
+        Transport.execute(loop, task);
     }
 
     void forget(GrpcCall call) {

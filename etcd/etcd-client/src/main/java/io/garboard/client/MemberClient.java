@@ -7,7 +7,6 @@ import io.garboard.client.UpstreamConfig.User;
 import io.garboard.client.UpstreamConnection.Opening;
 import io.garboard.core.error.EtcdError;
 import io.garboard.etcd.rpc.AuthGrpc;
-import io.garboard.etcd.rpc.AuthenticateRequest;
 import io.garboard.etcd.rpc.AuthenticateResponse;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
@@ -135,10 +134,7 @@ public final class MemberClient implements AutoCloseable {
         try {
             exchange(
                     AuthGrpc.getAuthenticateMethod().getFullMethodName(),
-                    AuthenticateRequest.newBuilder()
-                            .setName(user.name())
-                            .setPassword(user.password())
-                            .build(),
+                    user.login(),
                     answer -> token = AuthenticateResponse.parseFrom(answer).getToken());
         } catch (CallException e) {
             if (e.error() != EtcdError.AUTH_NOT_ENABLED) {

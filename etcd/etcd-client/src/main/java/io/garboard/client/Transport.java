@@ -18,6 +18,15 @@ public enum Transport {
                 : new GrpcConnection(loop, url, config);
     }
 
+    /** At once if the caller is on the loop. Any thread. */
+    static void execute(EventLoop loop, Runnable task) {
+        if (loop.inEventLoop()) {
+            task.run();
+        } else {
+            loop.execute(task);
+        }
+    }
+
     static boolean isEpoll(EventLoop loop) {
         return loop instanceof IoEventLoop io && io.isIoType(EpollIoHandler.class);
     }

@@ -1,5 +1,6 @@
 package io.garboard.client;
 
+import io.garboard.etcd.rpc.AuthenticateRequest;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -42,6 +43,13 @@ public record UpstreamConfig(
                 throw new IllegalArgumentException("no user and password (expected: NAME:PASSWORD)");
             }
             return new User(text.substring(0, colon), text.substring(colon + 1));
+        }
+
+        AuthenticateRequest login() {
+            return AuthenticateRequest.newBuilder()
+                    .setName(name)
+                    .setPassword(password)
+                    .build();
         }
 
         @Override

@@ -106,7 +106,8 @@ final class UpstreamEndpoints {
 
     private void begin(Opening opening, UpstreamCall.Listener listener, Consumer<UpstreamCall> opened) {
         Lane lane = lane();
-        lane.execute(() -> lane.call(new Attempt(lane, opening, listener, opened, current(), urls.size() - 1)));
+        Transport.execute(
+                lane.loop, () -> lane.call(new Attempt(lane, opening, listener, opened, current(), urls.size() - 1)));
     }
 
     /** Begins a call at one of them, whichever is asked otherwise. */
@@ -120,7 +121,7 @@ final class UpstreamEndpoints {
 
     private void beginAt(int endpoint, Opening opening, UpstreamCall.Listener listener, Consumer<UpstreamCall> opened) {
         Lane lane = lane();
-        lane.execute(() -> lane.call(new Attempt(lane, opening, listener, opened, endpoint, 0)));
+        Transport.execute(lane.loop, () -> lane.call(new Attempt(lane, opening, listener, opened, endpoint, 0)));
     }
 
     /** Ends all calls that go on by themselves, as watches do, and takes no more of them. What was asked is still answered. */
@@ -178,14 +179,6 @@ final class UpstreamEndpoints {
         Lane(EventLoop loop) {
             this.loop = loop;
             urls.forEach(url -> connections.add(new ArrayList<>()));
-        }
-
-        void execute(Runnable task) {
-            if (loop.inEventLoop()) {
-                task.run();
-            } else {
-                loop.execute(task);
-            }
         }
 
         void call(Attempt attempt) {

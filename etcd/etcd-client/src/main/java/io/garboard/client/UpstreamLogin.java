@@ -81,14 +81,11 @@ final class UpstreamLogin {
     }
 
     private void authenticate() {
-        AuthenticateRequest request = AuthenticateRequest.newBuilder()
-                .setName(user.name())
-                .setPassword(user.password())
-                .build();
+
         var unused = UnaryCall.ask(
                         (opening, listener) -> cluster.call(opening.by(null), listener, call -> {}),
                         AUTHENTICATE,
-                        request,
+                        user.login(),
                         ANSWER_MILLIS)
                 .orTimeout(ANSWER_MILLIS, TimeUnit.MILLISECONDS)
                 .whenComplete(this::answered);
