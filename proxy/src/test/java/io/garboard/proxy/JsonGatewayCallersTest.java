@@ -24,6 +24,7 @@ import io.garboard.proxy.metrics.MetricsRegistry;
 import io.garboard.proxy.tls.ReloadingTls;
 import io.garboard.proxy.tls.TestAuthority;
 import io.garboard.proxy.tls.TlsConfig;
+import io.garboard.proxy.tls.TlsConfigs;
 import io.garboard.proxy.transport.FrameService;
 import io.garboard.proxy.transport.OpenConnections;
 import io.garboard.proxy.transport.TransportSettings;
@@ -57,7 +58,7 @@ final class JsonGatewayCallersTest {
         Path ca = dir.resolve("ca.pem");
         TestAuthority.writePair(AUTHORITY.issue("server", "127.0.0.1"), cert, key);
         AUTHORITY.writeCertificate(ca);
-        tls = TlsConfig.of(cert, key).withClientAuth(ca);
+        tls = TlsConfigs.withClientAuth(TlsConfig.of(cert, key), ca);
     }
 
     private static ClientFactory named() {

@@ -7,6 +7,7 @@ import io.garboard.client.ListenUrl;
 import io.garboard.proxy.metrics.MetricsRegistry;
 import io.garboard.proxy.tls.AllowedNames;
 import io.garboard.proxy.tls.TlsConfig;
+import io.garboard.proxy.tls.TlsConfigs;
 import io.garboard.proxy.tls.TlsVersion;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -59,7 +60,7 @@ final class ProxyConfigTest {
     void tlsSettingsAreChecked() {
         TlsConfig plain = TlsConfig.of(Path.of("c"), Path.of("k"));
         assertThat(plain.demandsClientCertificate()).isFalse();
-        assertThat(plain.withClientAuth(Path.of("ca")).demandsClientCertificate())
+        assertThat(TlsConfigs.withClientAuth(plain, Path.of("ca")).demandsClientCertificate())
                 .isTrue();
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> tls(List.of("TLS_NONE"), TlsVersion.TLS_1_2, null))

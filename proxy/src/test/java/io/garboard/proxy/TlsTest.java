@@ -15,6 +15,7 @@ import io.garboard.proxy.tls.AllowedNames;
 import io.garboard.proxy.tls.SelfSigned;
 import io.garboard.proxy.tls.TestAuthority;
 import io.garboard.proxy.tls.TlsConfig;
+import io.garboard.proxy.tls.TlsConfigs;
 import io.garboard.proxy.tls.TlsVersion;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -125,7 +126,7 @@ final class TlsTest {
         Path ca = dir.resolve("ca.pem");
         TlsKeyPair old = OLD.issue("client");
         TlsKeyPair fresh = NEW.issue("client");
-        try (RunningProxy proxy = proxy(tls.withClientAuth(ca));
+        try (RunningProxy proxy = proxy(TlsConfigs.withClientAuth(tls, ca));
                 ClientFactory early = factory(OLD, old)) {
             KVBlockingStub open = kv(proxy, early);
             open.range(RANGE);

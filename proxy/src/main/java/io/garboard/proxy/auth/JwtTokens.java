@@ -4,7 +4,6 @@ import com.nimbusds.jose.JOSEException;
 import com.nimbusds.jose.JWSAlgorithm;
 import com.nimbusds.jose.JWSHeader;
 import com.nimbusds.jose.JWSSigner;
-import com.nimbusds.jose.JWSVerifier;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
 import io.garboard.core.auth.AuthInfo;
@@ -39,21 +38,14 @@ public final class JwtTokens implements SignedTokens {
     private record Verified(AuthInfo user, long notBeforeMillis, long expiresMillis) {}
 
     private final JWSAlgorithm algorithm;
-    private final @Nullable JWSSigner signer;
-    private final JWSVerifier verifier;
+    private final JwtKeys keys;
     private final Duration ttl;
     private final LongSupplier wallClock;
     private final Map<String, Verified> verified = new ConcurrentHashMap<>();
 
-    private JwtTokens(
-            JWSAlgorithm algorithm,
-            @Nullable JWSSigner signer,
-            JWSVerifier verifier,
-            Duration ttl,
-            LongSupplier wallClock) {
+    private JwtTokens(JWSAlgorithm algorithm, JwtKeys keys, Duration ttl, LongSupplier wallClock) {
         this.algorithm = algorithm;
-        this.signer = signer;
-        this.verifier = verifier;
+        this.keys = keys;
         this.ttl = ttl;
         this.wallClock = wallClock;
     }
@@ -72,11 +64,12 @@ public final class JwtTokens implements SignedTokens {
             throws IOException, GeneralSecurityException {
         JWSAlgorithm algorithm = new JWSAlgorithm(method);
         JwtKeys keys = JwtKeys.read(algorithm, publicKey, privateKey);
-        return new JwtTokens(algorithm, keys.signer(), keys.verifier(), ttl, wallClock);
+        return new JwtTokens(algorithm, keys, ttl, wallClock);
     }
 
     @Override
     public @Nullable String sign(AuthInfo user) {
+        JWSSigner signer = keys.signer();
         if (signer == null) {
             return null;
         }
@@ -117,7 +110,7 @@ public final class JwtTokens implements SignedTokens {
         try {
             SignedJWT signed = SignedJWT.parse(token);
             // Whoever makes a token must not choose how it is verified.
-            if (!signed.getHeader().getAlgorithm().equals(algorithm) || !signed.verify(verifier)) {
+            if (!signed.getHeader().getAlgorithm().equals(algorithm) || !signed.verify(keys.verifier())) {
                 return null;
             }
             JWTClaimsSet claims = signed.getJWTClaimsSet();

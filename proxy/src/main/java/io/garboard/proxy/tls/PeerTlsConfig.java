@@ -41,11 +41,6 @@ public record PeerTlsConfig(
         }
     }
 
-    /** The same certificate for listening and calling, and no further rules. */
-    public static PeerTlsConfig of(TlsConfig server) {
-        return new PeerTlsConfig(server, null, null, List.of(), List.of(), true, true);
-    }
-
     /** What is shown to members that are called, and by what they are judged. */
     TlsConfig client() {
         return new TlsConfig(

@@ -52,8 +52,7 @@ public record TlsConfig(
 
     /** A server certificate and nothing else. */
     public static TlsConfig of(Path certFile, Path keyFile) {
-        return new TlsConfig(
-                certFile, keyFile, null, false, null, AllowedNames.ANY, List.of(), TlsVersion.TLS_1_2, null);
+        return ofClient(certFile, keyFile, null);
     }
 
     /**
@@ -65,12 +64,6 @@ public record TlsConfig(
     public static TlsConfig ofClient(Path certFile, Path keyFile, @Nullable Path caFile) {
         return new TlsConfig(
                 certFile, keyFile, caFile, false, null, AllowedNames.ANY, List.of(), TlsVersion.TLS_1_2, null);
-    }
-
-    /** The same, demanding client certificates signed by {@code caFile}. */
-    public TlsConfig withClientAuth(Path caFile) {
-        return new TlsConfig(
-                certFile, keyFile, caFile, true, clientCrlFile, allowed, cipherSuites, minVersion, maxVersion);
     }
 
     /** Whether there is a certificate to show. */

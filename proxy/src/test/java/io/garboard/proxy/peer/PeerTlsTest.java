@@ -11,6 +11,7 @@ import io.garboard.proxy.tls.PeerTlsConfig;
 import io.garboard.proxy.tls.SelfSigned;
 import io.garboard.proxy.tls.TestAuthority;
 import io.garboard.proxy.tls.TlsConfig;
+import io.garboard.proxy.tls.TlsConfigs;
 import io.garboard.proxy.tls.TlsVersion;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -52,8 +53,8 @@ class PeerTlsTest {
             throws IOException, GeneralSecurityException {
         TestAuthority.writePair(pair, file(name + ".crt"), file(name + ".key"));
         trusted.writeCertificate(file(name + ".ca"));
-        return PeerTlsConfig.of(
-                TlsConfig.of(file(name + ".crt"), file(name + ".key")).withClientAuth(file(name + ".ca")));
+        return TlsConfigs.forPeers(
+                TlsConfigs.withClientAuth(TlsConfig.of(file(name + ".crt"), file(name + ".key")), file(name + ".ca")));
     }
 
     private TestPeer peer(long id, PeerTlsConfig tls) {
@@ -101,14 +102,14 @@ class PeerTlsTest {
     @Test
     void aCallerWithoutACertificateTrustsItsAuthorityAlone() throws Exception {
         TestAuthority.writePair(OLD.issue("b", HERE), file("two.crt"), file("two.key"));
-        TestPeer two = peer(2, PeerTlsConfig.of(TlsConfig.of(file("two.crt"), file("two.key"))));
+        TestPeer two = peer(2, TlsConfigs.forPeers(TlsConfig.of(file("two.crt"), file("two.key"))));
         reached(onlyTrusting(1, OLD), two);
         assertThat(failure(onlyTrusting(3, NEW), two)).contains("unknown authority");
     }
 
     private TestPeer onlyTrusting(long id, TestAuthority trusted) throws IOException, GeneralSecurityException {
         trusted.writeCertificate(file(id + ".ca"));
-        PeerTlsConfig tls = PeerTlsConfig.of(new TlsConfig(
+        PeerTlsConfig tls = TlsConfigs.forPeers(new TlsConfig(
                 TlsConfig.NO_FILE,
                 TlsConfig.NO_FILE,
                 file(id + ".ca"),
@@ -256,7 +257,7 @@ class PeerTlsTest {
                 List.of(),
                 tls.minVersion(),
                 null);
-        TestPeer two = peer(2, PeerTlsConfig.of(revoking.apply(server)));
+        TestPeer two = peer(2, TlsConfigs.forPeers(revoking.apply(server)));
         reached(peer(1, files("one", OLD.issue("a", HERE), OLD)), two);
         assertThat(failure(peer(3, files("three", bad, OLD)), two)).isNotEmpty();
     }
@@ -275,7 +276,7 @@ class PeerTlsTest {
 
     @Test
     void aMissingFileIsNamedAtStart() {
-        PeerTlsConfig missing = PeerTlsConfig.of(TlsConfig.of(file("no.crt"), file("no.key")));
+        PeerTlsConfig missing = TlsConfigs.forPeers(TlsConfig.of(file("no.crt"), file("no.key")));
         assertThatThrownBy(() -> peer(1, missing)).hasMessageContaining("no.crt");
     }
 }

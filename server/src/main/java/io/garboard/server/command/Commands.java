@@ -50,8 +50,8 @@ public final class Commands implements Runnable {
                 .addSubcommand(new BackupCommand())
                 .addSubcommand(new KeyringCommand())
                 .addSubcommand(new MigrateCommand())
-                .addSubcommand(new SpaceCommand(this.out))
-                .addSubcommand(new TopCommand(this.out));
+                .addSubcommand(new SpaceCommand())
+                .addSubcommand(new TopCommand());
         // Behind the others, so that the list begins with what matters most.
         commands.getCommandSpec().addMethodSubcommands();
         // These are handed on to all subcommands that are there by now.

@@ -49,12 +49,6 @@ final class SpaceCommand implements Callable<Integer> {
     @Option(names = "--estimate", description = "Print an estimate instead of waiting for the exact count.")
     private boolean estimate;
 
-    private final PrintWriter out;
-
-    SpaceCommand(PrintWriter out) {
-        this.out = out;
-    }
-
     enum Grouping {
         RESOURCE,
         NAMESPACE,
@@ -87,7 +81,7 @@ final class SpaceCommand implements Callable<Integer> {
         if (output.isJson()) {
             output.json(json(space));
         } else {
-            print(space);
+            print(spec.commandLine().getOut(), space);
         }
         return 0;
     }
@@ -102,7 +96,7 @@ final class SpaceCommand implements Callable<Integer> {
         return space.getUsageList().stream().mapToLong(Usage::getBytes).sum();
     }
 
-    private void print(SpaceResponse space) {
+    private void print(PrintWriter out, SpaceResponse space) {
         out.printf(
                 "%s of %s in use, of a quota of %s%n%s%n",
                 TextTable.bytes(space.getDiskInUseBytes()),
@@ -117,8 +111,8 @@ final class SpaceCommand implements Callable<Integer> {
         }
         groups(space).forEach(entry -> add(table, entry.getKey(), entry.getValue()));
         out.print(table);
-        print("largest objects", space.getLargestList());
-        print("most written objects", space.getMostWrittenList());
+        print(out, "largest objects", space.getLargestList());
+        print(out, "most written objects", space.getMostWrittenList());
         out.flush();
     }
 
@@ -193,7 +187,7 @@ final class SpaceCommand implements Callable<Integer> {
         return name.isEmpty() ? "-" : name;
     }
 
-    private void print(String title, List<ObjectUsage> objects) {
+    private void print(PrintWriter out, String title, List<ObjectUsage> objects) {
         if (objects.isEmpty()) {
             return;
         }

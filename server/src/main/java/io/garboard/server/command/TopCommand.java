@@ -43,17 +43,12 @@ final class TopCommand implements Callable<Integer> {
     @Option(names = "--lines", paramLabel = "N", description = "Rows to print. Default: 30.")
     private int lines = 30;
 
-    private final PrintWriter out;
-
-    TopCommand(PrintWriter out) {
-        this.out = out;
-    }
-
     @Override
     public Integer call() throws IOException, InterruptedException {
         if (lines < 0) {
             throw new ParameterException(spec.commandLine(), "--lines: " + lines + " (expected: 0 or more)");
         }
+        PrintWriter out = spec.commandLine().getOut();
         boolean repeats = !once && !output.isJson() && Boolean.getBoolean("garboard.terminal");
         try (MemberClient client = member.open()) {
             // The first question begins the counting.
@@ -67,7 +62,7 @@ final class TopCommand implements Callable<Integer> {
                 if (output.isJson()) {
                     output.json(json(traffic));
                 } else {
-                    print(traffic);
+                    print(out, traffic);
                 }
             } while (repeats);
         }
@@ -80,11 +75,10 @@ final class TopCommand implements Callable<Integer> {
         return answer.build();
     }
 
-    private void print(TrafficResponse traffic) {
+    private void print(PrintWriter out, TrafficResponse traffic) {
         double seconds = traffic.getPeriodMillis() / 1e3;
-        long requests =
-                traffic.getFlowsList().stream().mapToLong(Flow::getRequests).sum();
-        out.printf(Locale.ROOT, "%.0f requests a second%n", requests / seconds);
+
+        out.printf(Locale.ROOT, "%.0f requests a second%n", requests(traffic) / seconds);
         TextTable table = new TextTable().add("OPERATION", "RESOURCE", "NAMESPACE", "CLIENT", "REQUESTS/S", "MEAN MS");
         traffic.getFlowsList().stream()
                 .limit(lines)
@@ -99,14 +93,13 @@ final class TopCommand implements Callable<Integer> {
         out.flush();
     }
 
+    private static long requests(TrafficResponse traffic) {
+        return traffic.getFlowsList().stream().mapToLong(Flow::getRequests).sum();
+    }
+
     private ObjectNode json(TrafficResponse traffic) {
-        ObjectNode json = Output.object()
-                .put("periodMillis", traffic.getPeriodMillis())
-                .put(
-                        "requests",
-                        traffic.getFlowsList().stream()
-                                .mapToLong(Flow::getRequests)
-                                .sum());
+        ObjectNode json =
+                Output.object().put("periodMillis", traffic.getPeriodMillis()).put("requests", requests(traffic));
         ArrayNode flows = json.putArray("flows");
         traffic.getFlowsList().stream().limit(lines).forEach(flow -> flows.addObject()
                 .put("operation", flow.getOperation())

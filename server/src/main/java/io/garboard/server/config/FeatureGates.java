@@ -1,5 +1,7 @@
 package io.garboard.server.config;
 
+import io.garboard.server.flags.FlagException;
+import io.garboard.server.flags.GoLiterals;
 import io.garboard.server.flags.Suggestions;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -101,11 +103,11 @@ public record FeatureGates(Map<Gate, Boolean> enabled) {
     }
 
     private static boolean parseBool(String name, String value) throws ConfigException {
-        return switch (value) {
-            case "1", "t", "T", "true", "TRUE", "True" -> true;
-            case "0", "f", "F", "false", "FALSE", "False" -> false;
-            default -> throw new ConfigException("invalid value of " + name + "=" + value + ", err: invalid syntax");
-        };
+        try {
+            return GoLiterals.parseBool(value);
+        } catch (FlagException e) {
+            throw new ConfigException("invalid value of " + name + "=" + value + ", err: invalid syntax");
+        }
     }
 
     private static List<String> names() {

@@ -3,9 +3,7 @@ package io.garboard.server.flags;
 import io.garboard.client.ListenUrl;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -16,16 +14,14 @@ import org.jspecify.annotations.Nullable;
 public final class FlagValues {
 
     private final Map<String, Object> values;
-    private final Set<String> explicit;
 
-    private FlagValues(Map<String, Object> values, Set<String> explicit) {
+    private FlagValues(Map<String, Object> values) {
         this.values = Map.copyOf(values);
-        this.explicit = Set.copyOf(explicit);
     }
 
     /** Whether the operator set it, to whatever value. */
     public boolean isExplicit(String name) {
-        return explicit.contains(ServerFlags.get(name).name());
+        return values.containsKey(ServerFlags.get(name).name());
     }
 
     /** Whether it holds what it would hold if nobody had set it. */
@@ -72,7 +68,6 @@ public final class FlagValues {
     public static final class Builder {
 
         private final Map<String, Object> values = new HashMap<>();
-        private final Set<String> explicit = new HashSet<>();
 
         /**
          * Sets a flag from text; the last one wins, save for a repeated flag, where they add up.
@@ -84,25 +79,23 @@ public final class FlagValues {
             if (flag.type() == Flag.Type.REPEATED && values.get(flag.name()) instanceof List<?> earlier) {
                 Set<Object> all = new LinkedHashSet<>(earlier);
                 all.addAll((List<?>) value);
-                value = List.copyOf(new ArrayList<>(all));
+                value = List.copyOf(all);
             }
             values.put(flag.name(), value);
-            explicit.add(flag.name());
             return this;
         }
 
         /** Sets a list flag to items that may contain commas. */
         public void setItems(Flag flag, List<String> items) {
             values.put(flag.name(), List.copyOf(items));
-            explicit.add(flag.name());
         }
 
         public boolean isExplicit(String name) {
-            return explicit.contains(name);
+            return values.containsKey(name);
         }
 
         public FlagValues build() {
-            return new FlagValues(values, explicit);
+            return new FlagValues(values);
         }
     }
 }

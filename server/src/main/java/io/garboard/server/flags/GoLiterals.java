@@ -15,7 +15,7 @@ public final class GoLiterals {
 
     private GoLiterals() {}
 
-    static Boolean parseBool(String text) throws FlagException {
+    public static Boolean parseBool(String text) throws FlagException {
         return switch (text) {
             case "1", "t", "T", "true", "TRUE", "True" -> Boolean.TRUE;
             case "0", "f", "F", "false", "FALSE", "False" -> Boolean.FALSE;
