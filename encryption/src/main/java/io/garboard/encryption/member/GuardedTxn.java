@@ -11,8 +11,10 @@ import io.garboard.etcd.rpc.RequestOp;
 import io.garboard.etcd.rpc.TxnRequest;
 import io.garboard.etcd.txn.Txns;
 import io.garboard.etcd.wire.RangeResponse;
+import io.garboard.etcd.wire.ResponseOp;
 import io.garboard.etcd.wire.TxnResponse;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -173,7 +175,7 @@ final class GuardedTxn {
         /** A row in clear. */
         private record Row(ByteString key, ByteString value, long modRevision) {}
 
-        private final List<Place> places = new ArrayList<>();
+        private final Set<Place> places = new LinkedHashSet<>();
         private final Map<Place, List<Row>> rows = new LinkedHashMap<>();
         private final Set<Compare> guards = new LinkedHashSet<>();
         private long revision;
@@ -188,7 +190,7 @@ final class GuardedTxn {
         private void collect(TxnRequest request, EncryptionRules rules) {
             for (Compare compare : request.getCompareList()) {
                 if (TxnEncryption.comparesSecret(compare, rules)) {
-                    add(new Place(compare.getKey(), compare.getRangeEnd()));
+                    places.add(new Place(compare.getKey(), compare.getRangeEnd()));
                 }
             }
             collect(request.getSuccessList(), rules);
@@ -200,14 +202,8 @@ final class GuardedTxn {
                 if (op.hasRequestTxn()) {
                     collect(op.getRequestTxn(), rules);
                 } else if (op.hasRequestPut() && TxnEncryption.takesValueOver(op.getRequestPut(), rules)) {
-                    add(new Place(op.getRequestPut().getKey(), ByteString.EMPTY));
+                    places.add(new Place(op.getRequestPut().getKey(), ByteString.EMPTY));
                 }
-            }
-        }
-
-        private void add(Place place) {
-            if (!places.contains(place)) {
-                places.add(place);
             }
         }
 
@@ -227,8 +223,9 @@ final class GuardedTxn {
         void take(TxnResponse response, EncryptionRules rules) throws UnusableValueException {
             revision = response.getHeader().getRevision();
             EncodedKeyValue view = new EncodedKeyValue();
-            for (int i = 0; i < places.size(); i++) {
-                RangeResponse range = response.getResponses(i).getResponseRange();
+            Iterator<ResponseOp> results = response.getResponsesList().iterator();
+            for (Place place : places) {
+                RangeResponse range = results.next().getResponseRange();
                 List<Row> found = new ArrayList<>(range.getKvsCount());
                 for (ByteString row : range.getKvsList()) {
                     view.read(EncryptedKv.decrypt(row, view, rules));
@@ -237,7 +234,7 @@ final class GuardedTxn {
                             ByteString.copyFrom(view.bytes, view.valueStart, view.valueLength),
                             view.modRevision));
                 }
-                rows.put(places.get(i), found);
+                rows.put(place, found);
             }
         }
 

@@ -8,18 +8,16 @@ import io.garboard.core.service.Answers;
 import io.garboard.core.service.Member;
 import io.garboard.core.service.ProxyKeys;
 import io.garboard.core.service.RequestContext;
+import io.garboard.core.service.ResponseCallback;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.LeaseGrantRequest;
-import io.garboard.etcd.rpc.LeaseGrantResponse;
 import io.garboard.etcd.rpc.LeaseKeepAliveRequest;
 import io.garboard.etcd.rpc.LeaseKeepAliveResponse;
 import io.garboard.etcd.rpc.LeaseRevokeRequest;
-import io.garboard.etcd.rpc.LeaseRevokeResponse;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.etcd.rpc.RangeRequest.SortOrder;
 import io.garboard.etcd.rpc.RangeRequest.SortTarget;
-import io.garboard.etcd.wire.PutResponse;
 import io.garboard.etcd.wire.RangeResponse;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -96,6 +94,15 @@ final class ProxyRegister {
         this.encryption = encryption;
     }
 
+    /** A unary method of one of the upstream's services. */
+    interface Method<Q, T> {
+        void call(RequestContext context, Q request, ResponseCallback<T> callback);
+    }
+
+    private static <Q, T> T ask(Method<Q, T> method, Q request) throws IOException {
+        return Answers.await(callback -> method.call(RequestContext.INTERNAL, request, callback));
+    }
+
     private static ByteString keyOf(long id) {
         return PREFIX.concat(ByteString.copyFromUtf8(Long.toHexString(id)));
     }
@@ -103,24 +110,17 @@ final class ProxyRegister {
     /** Keeps this proxy's place, or takes one if it has none, and says what is new. */
     void keep() throws IOException {
         if (lease != 0) {
-            LeaseKeepAliveResponse renewed = Answers.await(callback -> upstream.lease()
-                    .keepAlive(
-                            RequestContext.INTERNAL,
-                            LeaseKeepAliveRequest.newBuilder().setID(lease).build(),
-                            callback));
+            LeaseKeepAliveResponse renewed = ask(
+                    upstream.lease()::keepAlive,
+                    LeaseKeepAliveRequest.newBuilder().setID(lease).build());
             if (renewed.getTTL() <= 0) {
                 lease = 0;
             }
         }
         if (lease == 0) {
-            lease = Answers.<LeaseGrantResponse>await(callback -> upstream.lease()
-                            .grant(
-                                    RequestContext.INTERNAL,
-                                    LeaseGrantRequest.newBuilder()
-                                            .setTTL(TTL_SECONDS)
-                                            .build(),
-                                    callback))
-                    .getID();
+            LeaseGrantRequest grant =
+                    LeaseGrantRequest.newBuilder().setTTL(TTL_SECONDS).build();
+            lease = ask(upstream.lease()::grant, grant).getID();
             told = ProxyPresence.getDefaultInstance();
             sinceNanos = nanoClock.getAsLong();
         }
@@ -134,8 +134,7 @@ final class ProxyRegister {
                     .setValue(now.toByteString())
                     .setLease(lease)
                     .build();
-            var unused =
-                    Answers.<PutResponse>await(callback -> upstream.kv().put(RequestContext.INTERNAL, put, callback));
+            var unused = ask(upstream.kv()::put, put);
             told = now;
         }
     }
@@ -157,8 +156,7 @@ final class ProxyRegister {
     /** All that is there. Any thread. */
     Register read() throws IOException {
 
-        RangeResponse response =
-                Answers.await(callback -> upstream.kv().range(RequestContext.INTERNAL, READ, callback));
+        RangeResponse response = ask(upstream.kv()::range, READ);
         List<Registered> proxies = new ArrayList<>();
         SharedState encryption = SharedState.NONE;
         for (ByteString encoded : response.getKvsList()) {
@@ -187,11 +185,9 @@ final class ProxyRegister {
     void leave() {
         if (lease != 0) {
             try {
-                var unused = Answers.<LeaseRevokeResponse>await(callback -> upstream.lease()
-                        .revoke(
-                                RequestContext.INTERNAL,
-                                LeaseRevokeRequest.newBuilder().setID(lease).build(),
-                                callback));
+                var unused = ask(
+                        upstream.lease()::revoke,
+                        LeaseRevokeRequest.newBuilder().setID(lease).build());
             } catch (IOException e) {
                 // It goes by itself when its time is over.
             }

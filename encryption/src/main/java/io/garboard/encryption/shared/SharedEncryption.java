@@ -392,9 +392,7 @@ public final class SharedEncryption implements EncryptionService, AutoCloseable 
                 && !now.state().hasReencryption()
                 && own.getConfigured()
                 && own.getPrefixesCount() == 0) {
-            EncryptionState next = SharedStateChanges.reencrypting(now.state(), now.modRevision());
-            TxnRequest.Builder txn = TxnRequest.newBuilder().addCompare(now.isCurrent());
-            var unused = Answers.<EncryptionState>await(callback -> shared.replace(txn, List.of(), next, callback));
+            replace(now, SharedStateChanges.reencrypting(now.state(), now.modRevision()));
         }
     }
 
@@ -406,16 +404,19 @@ public final class SharedEncryption implements EncryptionService, AutoCloseable 
                 || !rows.isCompacted(state.getReencryption().getCompleteIndex())) {
             return;
         }
-        EncryptionState next = SharedStateChanges.forgettingHistory(state);
-        TxnRequest.Builder txn = TxnRequest.newBuilder().addCompare(now.isCurrent());
         try {
-            var unused = Answers.<EncryptionState>await(callback -> shared.replace(txn, List.of(), next, callback));
+            replace(now, SharedStateChanges.forgettingHistory(state));
             LOG.info("no encrypted values remain under {}", MemberEncryption.texts(state.getFormerPrefixesList()));
         } catch (RefusedException e) {
             if (e.error() != EtcdError.ENCRYPTION_CHANGED) {
                 throw e;
             }
         }
+    }
+
+    private void replace(SharedState now, EncryptionState next) throws IOException {
+        TxnRequest.Builder txn = TxnRequest.newBuilder().addCompare(now.isCurrent());
+        var unused = Answers.<EncryptionState>await(callback -> shared.replace(txn, List.of(), next, callback));
     }
 
     // ---- the other proxies ----

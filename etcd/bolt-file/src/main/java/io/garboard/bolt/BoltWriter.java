@@ -45,9 +45,9 @@ public final class BoltWriter {
     private final boolean measures;
     private long nextPage = FIRST_PAGE;
 
-    private final PageBuilder buckets = new PageBuilder(true, PAGE_BYTES);
+    private final PageBuilder buckets = new PageBuilder(true);
     private String bucket = "";
-    private final PageBuilder leaf = new PageBuilder(true, PAGE_BYTES);
+    private final PageBuilder leaf = new PageBuilder(true);
     /** Above the leaves, the lowest first. */
     private final List<PageBuilder> branches = new ArrayList<>();
 
@@ -126,7 +126,7 @@ public final class BoltWriter {
 
     private void addTo(int level, byte[] key, long page) throws IOException {
         if (level == branches.size()) {
-            branches.add(new PageBuilder(false, PAGE_BYTES));
+            branches.add(new PageBuilder(false));
         }
         PageBuilder branch = branches.get(level);
         if (!branch.takes(key.length, 0)) {

@@ -8,7 +8,7 @@ import java.util.Arrays;
 final class PageBuilder {
 
     private final boolean leaf;
-    private final int pageBytes;
+
     /** Keys and values, one behind the other. */
     private ByteBuffer content = ByteBuffer.allocate(1 << 13);
 
@@ -21,9 +21,8 @@ final class PageBuilder {
     private int count;
     private byte[] firstKey = {};
 
-    PageBuilder(boolean leaf, int pageBytes) {
+    PageBuilder(boolean leaf) {
         this.leaf = leaf;
-        this.pageBytes = pageBytes;
     }
 
     boolean isEmpty() {
@@ -45,7 +44,8 @@ final class PageBuilder {
 
     /** Whether an entry belongs on this page. The first always does: the page then spans as many as it needs. */
     boolean takes(int keyLength, int valueBytes) {
-        return count == 0 || sizeBytes(count + 1, contentBytes + keyLength + (long) valueBytes) <= pageBytes;
+        return count == 0
+                || sizeBytes(count + 1, contentBytes + keyLength + (long) valueBytes) <= BoltWriter.PAGE_BYTES;
     }
 
     private static long sizeBytes(int entries, long contentBytes) {
@@ -88,7 +88,7 @@ final class PageBuilder {
 
     /** How many pages it spans. */
     int pages() {
-        return Math.toIntExact((sizeBytes(count, contentBytes) + pageBytes - 1) / pageBytes);
+        return Math.toIntExact((sizeBytes(count, contentBytes) + BoltWriter.PAGE_BYTES - 1) / BoltWriter.PAGE_BYTES);
     }
 
     /** Writes it as page {@code number}; {@code target} is little-endian, and has zeros where {@link #pages} go. */
@@ -109,7 +109,7 @@ final class PageBuilder {
             place += keyBytes[i] - Format.ENTRY_BYTES;
         }
         target.put(content.limit(contentBytes).position(0));
-        target.position(start + pages() * pageBytes);
+        target.position(start + pages() * BoltWriter.PAGE_BYTES);
     }
 
     /** Begins the next page. */

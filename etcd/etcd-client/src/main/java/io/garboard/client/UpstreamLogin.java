@@ -55,11 +55,36 @@ final class UpstreamLogin {
         Runnable begin = () -> cluster.call(opening.by(token), listener, opened);
         if (opening.last()) {
             String shown = token;
-            cluster.call(opening.by(shown), new Attempt(shown, begin, listener), opened);
+            cluster.call(opening.by(shown), retrying(shown, begin, listener), opened);
         } else {
             // A watch is refused in an answer, and its stream goes on.
             renew(token, new Waiting(begin, listener));
         }
+    }
+
+    /** Has a call made a second time if its token is not taken. */
+    private UpstreamCall.Listener retrying(@Nullable String shown, Runnable again, UpstreamCall.Listener listener) {
+        return new UpstreamCall.Listener() {
+            @Override
+            public void message(byte[] message) {
+                listener.message(message);
+            }
+
+            @Override
+            public boolean hasRoom() {
+                return listener.hasRoom();
+            }
+
+            @Override
+            public void ended(Status status, boolean unseen) {
+                if (!status.isOk()
+                        && NO_GOOD_TOKEN.contains(UpstreamFailure.of(status).error())) {
+                    renew(shown, new Waiting(again, listener));
+                } else {
+                    listener.ended(status, unseen);
+                }
+            }
+        };
     }
 
     /** Gets another token than this one, unless there is one already. */
@@ -110,40 +135,6 @@ final class UpstreamLogin {
                     ? Status.fromCodeValue(refusal.error().code().number()).withDescription(refusal.getMessage())
                     : Status.UNAVAILABLE.withDescription("no response to the authentication of " + user);
             ready(null).forEach(call -> call.listener.ended(status, false));
-        }
-    }
-
-    /** A call that is made a second time if its token is not taken. */
-    private final class Attempt implements UpstreamCall.Listener {
-
-        private final @Nullable String shown;
-        private final Runnable again;
-        private final UpstreamCall.Listener listener;
-
-        Attempt(@Nullable String shown, Runnable again, UpstreamCall.Listener listener) {
-            this.shown = shown;
-            this.again = again;
-            this.listener = listener;
-        }
-
-        @Override
-        public void message(byte[] message) {
-            listener.message(message);
-        }
-
-        @Override
-        public boolean hasRoom() {
-            return listener.hasRoom();
-        }
-
-        @Override
-        public void ended(Status status, boolean unseen) {
-            if (!status.isOk()
-                    && NO_GOOD_TOKEN.contains(UpstreamFailure.of(status).error())) {
-                renew(shown, new Waiting(again, listener));
-            } else {
-                listener.ended(status, unseen);
-            }
         }
     }
 }

@@ -34,10 +34,6 @@ final class Fence {
         return cluster.ask(cluster.member().maintenance()::alarm, request).getAlarmsList();
     }
 
-    private void change(AlarmAction action, long member, AlarmType type) throws IOException {
-        var unused = alarm(action, member, type);
-    }
-
     void raise() throws IOException {
         try {
             cluster.putOwnId(Takeover.SWITCHING_KEY);
@@ -47,8 +43,8 @@ final class Fence {
                 throw e;
             }
         }
-        change(AlarmAction.ACTIVATE, id, AlarmType.NOSPACE);
-        change(AlarmAction.ACTIVATE, id, AlarmType.CORRUPT);
+        alarm(AlarmAction.ACTIVATE, id, AlarmType.NOSPACE);
+        alarm(AlarmAction.ACTIVATE, id, AlarmType.CORRUPT);
         raisedNanos = scheduler.nanoTime();
     }
 
@@ -87,7 +83,7 @@ final class Fence {
     }
 
     private void lower(long member) throws IOException {
-        change(AlarmAction.DEACTIVATE, member, AlarmType.CORRUPT);
-        change(AlarmAction.DEACTIVATE, member, AlarmType.NOSPACE);
+        alarm(AlarmAction.DEACTIVATE, member, AlarmType.CORRUPT);
+        alarm(AlarmAction.DEACTIVATE, member, AlarmType.NOSPACE);
     }
 }
