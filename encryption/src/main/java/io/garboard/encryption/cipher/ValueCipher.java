@@ -108,52 +108,32 @@ public final class ValueCipher {
         return start;
     }
 
-    /** {@code value} encrypted with the active epoch, for {@code key}. */
-    public byte[] encrypt(UnwrappedKeyring keyring, byte[] key, byte[] value) throws ValueCipherException {
-        byte[] target = new byte[Math.addExact(value.length, OVERHEAD_BYTES)];
-        encrypt(keyring, key, 0, key.length, value, 0, value.length, target, 0);
-        return target;
-    }
-
     /**
-     * Encrypts part of an array into another, with the active epoch.
+     * {@code value} encrypted with the active epoch, for {@code key}.
      *
-     * @param target has room for {@code valueLength + OVERHEAD_BYTES} at {@code targetOffset}
-     * @return the bytes written
      * @throws ValueCipherException KEY_UNAVAILABLE or WRONG_KEY if the active epoch is not unwrapped
      */
-    public int encrypt(
-            UnwrappedKeyring keyring,
-            byte[] key,
-            int keyOffset,
-            int keyLength,
-            byte[] value,
-            int valueOffset,
-            int valueLength,
-            byte[] target,
-            int targetOffset)
-            throws ValueCipherException {
-        Objects.checkFromIndexSize(valueOffset, valueLength, value.length);
-        Objects.checkFromIndexSize(targetOffset, valueLength + OVERHEAD_BYTES, target.length);
+    public byte[] encrypt(UnwrappedKeyring keyring, byte[] key, byte[] value) throws ValueCipherException {
+        byte[] target = new byte[Math.addExact(value.length, OVERHEAD_BYTES)];
         Keyring.Epoch epoch = keyring.keyring().active();
         Seed seed = seedOf(keyring, epoch);
-        EncryptedValue.writeStart(target, targetOffset, keyring.keyring().id(), epoch);
-        salt.write(target, targetOffset + EncryptedValue.SALT_OFFSET);
+        EncryptedValue.writeStart(target, 0, keyring.keyring().id(), epoch);
+        salt.write(target, EncryptedValue.SALT_OFFSET);
         byte[] nonce = new byte[EncryptedValue.NONCE_BYTES];
         random.nextBytes(nonce);
-        System.arraycopy(nonce, 0, target, targetOffset + EncryptedValue.NONCE_OFFSET, nonce.length);
+        System.arraycopy(nonce, 0, target, EncryptedValue.NONCE_OFFSET, nonce.length);
         CipherWorkspace workspace = workspaces.get();
         try {
             int written = workspace.transform(
                     Cipher.ENCRYPT_MODE,
                     seed,
                     target,
-                    targetOffset,
-                    new Range(key, keyOffset, keyLength),
-                    new Range(value, valueOffset, valueLength),
-                    new Range(target, targetOffset + EncryptedValue.CIPHERTEXT_OFFSET, 0));
+                    0,
+                    new Range(key, 0, key.length),
+                    new Range(value, 0, value.length),
+                    new Range(target, EncryptedValue.CIPHERTEXT_OFFSET, 0));
             checkSeedWasThere(written, epoch);
-            return EncryptedValue.CIPHERTEXT_OFFSET + written;
+            return target;
         } catch (AEADBadTagException e) {
             throw new IllegalStateException("encryption does not check a tag", e);
         } finally {

@@ -170,6 +170,11 @@ final class EncodedKeyValue {
         return ByteString.copyFrom(bytes, keyStart, keyLength);
     }
 
+    /** A copy of the value. */
+    byte[] value() {
+        return Arrays.copyOfRange(bytes, valueStart, valueStart + valueLength);
+    }
+
     /** Makes room for a value of another length: all but its bytes, which go to {@link #roomAt}. */
     byte[] withRoomForValue(int length) {
         byte[] row = new byte[sizeWithValue(length)];

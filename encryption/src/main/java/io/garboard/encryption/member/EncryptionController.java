@@ -362,19 +362,10 @@ final class EncryptionController implements AutoCloseable {
         }
 
         private byte[] encrypted(UnwrappedKeyring keyring) throws UnusableValueException {
-            int length = view.valueLength + ValueCipher.OVERHEAD_BYTES;
-            byte[] row = view.withRoomForValue(length);
             try {
-                cipher.encrypt(
-                        keyring,
-                        view.bytes,
-                        view.keyStart,
-                        view.keyLength,
-                        view.bytes,
-                        view.valueStart,
-                        view.valueLength,
-                        row,
-                        view.roomAt(length));
+                byte[] value = cipher.encrypt(keyring, view.key().toByteArray(), view.value());
+                byte[] row = view.withRoomForValue(value.length);
+                System.arraycopy(value, 0, row, view.roomAt(value.length), value.length);
                 return row;
             } catch (ValueCipherException e) {
                 throw new UnusableValueException(EtcdError.KEYS_UNAVAILABLE, String.valueOf(e.getMessage()));

@@ -77,8 +77,8 @@ final class EpochAudit {
         }
         try {
             // A client can store bytes that only look like ciphertext. Those must not keep a key alive.
-            byte[] value = Arrays.copyOfRange(row.bytes, row.valueStart, row.valueStart + row.valueLength);
-            Arrays.fill(cipher.decrypt(keyring, row.key().toByteArray(), value), (byte) 0);
+
+            Arrays.fill(cipher.decrypt(keyring, row.key().toByteArray(), row.value()), (byte) 0);
             return true;
         } catch (ValueCipherException e) {
             return e.kind() == ValueCipherException.Kind.KEY_UNAVAILABLE

@@ -229,10 +229,7 @@ final class GuardedTxn {
                 List<Row> found = new ArrayList<>(range.getKvsCount());
                 for (ByteString row : range.getKvsList()) {
                     view.read(EncryptedKv.decrypt(row, view, rules));
-                    found.add(new Row(
-                            view.key(),
-                            ByteString.copyFrom(view.bytes, view.valueStart, view.valueLength),
-                            view.modRevision));
+                    found.add(new Row(view.key(), ByteString.copyFrom(view.value()), view.modRevision));
                 }
                 rows.put(place, found);
             }

@@ -60,7 +60,7 @@ final class ValueCipherTest {
     }
 
     @Test
-    void worksInsideOfLargerArrays() {
+    void decryptsInsideOfLargerArrays() {
         Seeds.each(getClass(), 100, random -> {
             byte[] keys = Seeds.bytes(random, 300);
             byte[] values = Seeds.bytes(random, 3000);
@@ -70,11 +70,13 @@ final class ValueCipherTest {
             int valueLength = random.nextInt(2000);
             byte[] target = new byte[4000];
             int at = random.nextInt(1000);
-            int written =
-                    cipher.encrypt(keyring, keys, keyOffset, keyLength, values, valueOffset, valueLength, target, at);
+            byte[] encrypted = cipher.encrypt(
+                    keyring,
+                    Arrays.copyOfRange(keys, keyOffset, keyOffset + keyLength),
+                    Arrays.copyOfRange(values, valueOffset, valueOffset + valueLength));
+            int written = encrypted.length;
             assertThat(written).isEqualTo(valueLength + ValueCipher.OVERHEAD_BYTES);
-            assertThat(Arrays.copyOf(target, at)).containsOnly(0);
-            assertThat(Arrays.copyOfRange(target, at + written, target.length)).containsOnly(0);
+            System.arraycopy(encrypted, 0, target, at, written);
             byte[] back = new byte[3000];
             try (ValueCipher.Decryptor reader = cipher.decryptor()) {
                 int length = reader.decrypt(keyring, keys, keyOffset, keyLength, target, at, written, back, 7);
