@@ -16,7 +16,7 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /** Holds a plugin's answers against the API's contract, and sorts its errors. Immutable. */
-final class PluginContract {
+record PluginContract(String name) {
 
     private static final int CIPHERTEXT_BYTES_MAX = 1024;
     private static final int KEY_ID_BYTES_MAX = 1024;
@@ -25,16 +25,6 @@ final class PluginContract {
 
     private static final Set<String> VERSIONS = Set.of("v2", "v2beta1");
     private static final Pattern DOMAIN_NAME = Pattern.compile("[a-z0-9]([-a-z0-9.]*[a-z0-9])?\\.[a-z0-9-]+\\.?");
-
-    private final String name;
-
-    PluginContract(String name) {
-        this.name = name;
-    }
-
-    String name() {
-        return name;
-    }
 
     StatusResponse checked(StatusResponse status) throws KeyServiceException {
         if (!VERSIONS.contains(status.getVersion())) {

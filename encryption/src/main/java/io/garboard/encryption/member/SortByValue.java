@@ -16,16 +16,10 @@ import org.jspecify.annotations.Nullable;
  * A range sorted by value, which only whoever sees the values can do: the member is asked for all that is to be sorted, by
  * key, and what it answers is decrypted, sorted and cut. As in etcd, without a sort order and filters the limit, and one
  * more, holds for what is sorted already; equal values stay in the order of their keys.
+ *
+ * @param request what to ask the member for
  */
-final class SortByValue {
-
-    private final RangeRequest original;
-    private final RangeRequest request;
-
-    private SortByValue(RangeRequest original, RangeRequest request) {
-        this.original = original;
-        this.request = request;
-    }
+record SortByValue(RangeRequest original, RangeRequest request) {
 
     /** How to sort what the request asks for; null if not by value. */
     static @Nullable SortByValue of(RangeRequest original) {
@@ -52,11 +46,6 @@ final class SortByValue {
                 || request.getMaxModRevision() != 0
                 || request.getMinCreateRevision() != 0
                 || request.getMaxCreateRevision() != 0;
-    }
-
-    /** What to ask the member for. */
-    RangeRequest request() {
-        return request;
     }
 
     /** The answer to the original request, from the member's, decrypted. */

@@ -35,15 +35,7 @@ interface KeyStoreOpener {
     String name();
 
     /** A PKCS#12 file. */
-    final class Pkcs12File implements KeyStoreOpener {
-
-        private final Path file;
-        private final Pin pin;
-
-        Pkcs12File(Path file, Pin pin) {
-            this.file = file;
-            this.pin = pin;
-        }
+    record Pkcs12File(Path file, Pin pin) implements KeyStoreOpener {
 
         @Override
         public KeyStore open() throws KeyServiceException, IOException, GeneralSecurityException {

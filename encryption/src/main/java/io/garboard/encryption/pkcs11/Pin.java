@@ -16,17 +16,7 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** Where the PIN of a token, or the password of a file, comes from. Read anew for each login. */
-final class Pin {
-
-    private final Optional<Path> file;
-    private final String variable;
-    private final UnaryOperator<@Nullable String> environment;
-
-    Pin(Optional<Path> file, String variable, UnaryOperator<@Nullable String> environment) {
-        this.file = file;
-        this.variable = variable;
-        this.environment = environment;
-    }
+record Pin(Optional<Path> file, String variable, UnaryOperator<@Nullable String> environment) {
 
     /** The PIN, without a line end, for the caller to wipe. */
     char[] read() throws KeyServiceException {

@@ -15,17 +15,7 @@ import org.jspecify.annotations.Nullable;
  * Where the token comes from. A file is read anew for each call, since agents replace it. The token is a String, because
  * the HTTP client takes nothing else; it is shown nowhere.
  */
-final class VaultToken {
-
-    private final Optional<Path> file;
-    private final String variable;
-    private final UnaryOperator<@Nullable String> environment;
-
-    VaultToken(Optional<Path> file, String variable, UnaryOperator<@Nullable String> environment) {
-        this.file = file;
-        this.variable = variable;
-        this.environment = environment;
-    }
+record VaultToken(Optional<Path> file, String variable, UnaryOperator<@Nullable String> environment) {
 
     String read() throws KeyServiceException {
         String token = file.isPresent() ? fromFile(file.get()) : environment.apply(variable);
