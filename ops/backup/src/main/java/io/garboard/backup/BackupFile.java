@@ -12,6 +12,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -109,11 +110,7 @@ public record BackupFile(
 
     /** Reads a name; empty if it is not of this form. */
     static Optional<BackupFile> parse(String name) {
-        Matcher matcher = NAME.matcher(name);
-        if (!matcher.matches()) {
-            return Optional.empty();
-        }
-        try {
+        return parse(NAME, name, matcher -> {
             Instant time = instant(matcher.group("time"));
             long revision = number(matcher, "revision");
             long after = number(matcher, "after");
@@ -121,11 +118,11 @@ public record BackupFile(
             int epoch = (int) number(matcher, "epoch");
             String timeline = matcher.group("timeline");
             if (timeline == null) {
-                return Optional.of(new BackupFile(time, revision, after, history, epoch));
+                return new BackupFile(time, revision, after, history, epoch);
             }
             Keys keys = new Keys(
                     Objects.requireNonNullElse(matcher.group("keyring"), ""), number(matcher, "reencryptions"), epoch);
-            return Optional.of(new BackupFile(
+            return new BackupFile(
                     time,
                     revision,
                     after,
@@ -133,7 +130,14 @@ public record BackupFile(
                     timeline,
                     number(matcher, "afterIndex"),
                     number(matcher, "index"),
-                    keys));
+                    keys);
+        });
+    }
+
+    /** Reads any name in the store; empty if it is not of that form, or has a time that does not exist. */
+    static <T> Optional<T> parse(Pattern form, String name, Function<Matcher, T> reader) {
+        try {
+            return Optional.of(form.matcher(name)).filter(Matcher::matches).map(reader);
         } catch (DateTimeParseException e) {
             return Optional.empty();
         }

@@ -2,11 +2,9 @@ package io.garboard.backup;
 
 import io.garboard.backup.BackupFile.History;
 import java.time.Instant;
-import java.time.format.DateTimeParseException;
 import java.time.temporal.ChronoUnit;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -29,21 +27,16 @@ public record Proof(Instant time, long revision, Instant fullTime, History histo
     }
 
     static Optional<Proof> parse(String name) {
-        Matcher matcher = NAME.matcher(name);
-        if (!matcher.matches()) {
-            return Optional.empty();
-        }
-        try {
-            return Optional.of(new Proof(
-                    BackupFile.instant(matcher.group(1)),
-                    Long.parseLong(matcher.group(2)),
-                    BackupFile.instant(matcher.group(3)),
-                    History.parse(matcher.group(4)),
-                    Objects.requireNonNullElse(matcher.group(5), matcher.group(4)),
-                    Long.parseLong(Objects.requireNonNullElse(matcher.group(6), matcher.group(2)))));
-        } catch (DateTimeParseException e) {
-            return Optional.empty();
-        }
+        return BackupFile.parse(
+                NAME,
+                name,
+                matcher -> new Proof(
+                        BackupFile.instant(matcher.group(1)),
+                        Long.parseLong(matcher.group(2)),
+                        BackupFile.instant(matcher.group(3)),
+                        History.parse(matcher.group(4)),
+                        Objects.requireNonNullElse(matcher.group(5), matcher.group(4)),
+                        Long.parseLong(Objects.requireNonNullElse(matcher.group(6), matcher.group(2)))));
     }
 
     /** Its name in the store. */

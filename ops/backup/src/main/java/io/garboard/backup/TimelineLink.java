@@ -3,10 +3,8 @@ package io.garboard.backup;
 import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
 import java.time.Instant;
-import java.time.format.DateTimeParseException;
 import java.time.temporal.ChronoUnit;
 import java.util.Optional;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -32,19 +30,15 @@ public record TimelineLink(Instant time, String child, boolean continues, String
     }
 
     static Optional<TimelineLink> parse(String name) {
-        Matcher matcher = NAME.matcher(name);
-        try {
-            return matcher.matches()
-                    ? Optional.of(new TimelineLink(
-                            BackupFile.instant(matcher.group(1)),
-                            matcher.group(2),
-                            matcher.group(3).equals("continues"),
-                            matcher.group(4),
-                            Long.parseLong(matcher.group(5))))
-                    : Optional.empty();
-        } catch (DateTimeParseException e) {
-            return Optional.empty();
-        }
+        return BackupFile.parse(
+                NAME,
+                name,
+                matcher -> new TimelineLink(
+                        BackupFile.instant(matcher.group(1)),
+                        matcher.group(2),
+                        matcher.group(3).equals("continues"),
+                        matcher.group(4),
+                        Long.parseLong(matcher.group(5))));
     }
 
     String name() {
