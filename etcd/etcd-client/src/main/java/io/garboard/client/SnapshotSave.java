@@ -4,6 +4,7 @@ import io.garboard.etcd.rpc.MaintenanceGrpc;
 import io.garboard.etcd.rpc.SnapshotResponse;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -11,7 +12,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.util.EnumSet;
 import java.util.function.LongConsumer;
 
 /** Saves a member's state into a file, which has its name once it is whole and on disk. */
@@ -34,15 +34,14 @@ public final class SnapshotSave {
         Files.createFile(part, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
         boolean done = false;
         try {
-            try (OutputStream out = Files.newOutputStream(part)) {
+            try (FileChannel channel = FileChannel.open(part, StandardOpenOption.WRITE)) {
+                OutputStream out = Channels.newOutputStream(channel);
                 member.call(MaintenanceGrpc.getSnapshotMethod().getFullMethodName(), encoded -> {
                     SnapshotResponse piece = SnapshotResponse.parseFrom(encoded);
                     piece.getBlob().writeTo(out);
                     leftBytes.accept(piece.getRemainingBytes());
                 });
-            }
-            try (FileChannel written = FileChannel.open(part, EnumSet.of(StandardOpenOption.WRITE))) {
-                written.force(true);
+                channel.force(true);
             }
             Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
             done = true;
