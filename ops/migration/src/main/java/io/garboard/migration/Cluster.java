@@ -20,7 +20,6 @@ import io.garboard.etcd.rpc.TxnRequest;
 import io.garboard.etcd.txn.Txns;
 import io.garboard.etcd.wire.RangeResponse;
 import java.io.IOException;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -162,10 +161,18 @@ public record Cluster(String name, Member member, RequestContext context) {
         return high;
     }
 
-    CompletableFuture<HashKVResponse> hash(long revision) {
+    /** Null if the revision is compacted. */
+    @Nullable
+    HashKVResponse hash(long revision) throws IOException {
         HashKVRequest request = HashKVRequest.newBuilder().setRevision(revision).build();
-        return Answers.<HashKVResponse>ask(callback -> member.maintenance().hashKv(context, request, callback))
-                .orTimeout(HASH_SECONDS, TimeUnit.SECONDS);
+        try {
+            return Answers.await(HASH_SECONDS, callback -> member.maintenance().hashKv(context, request, callback));
+        } catch (RefusedException e) {
+            if (e.error() != EtcdError.COMPACTED) {
+                throw e;
+            }
+            return null;
+        }
     }
 
     /**

@@ -3,15 +3,11 @@ package io.garboard.migration;
 import com.google.common.hash.HashCode;
 import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
-import io.garboard.core.error.EtcdError;
-import io.garboard.core.service.Answers.RefusedException;
 import io.garboard.etcd.rpc.HashKVResponse;
 import io.garboard.migration.RevisionStream.Change;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Queue;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -46,8 +42,8 @@ final class Comparison implements AutoCloseable {
      * @throws IOException if anything differs
      */
     static @Nullable Comparison at(long revision, Cluster source, Cluster target) throws IOException {
-        HashKVResponse expected = hash(source, revision);
-        HashKVResponse found = hash(target, revision);
+        HashKVResponse expected = source.hash(revision);
+        HashKVResponse found = target.hash(revision);
         if (expected == null || found == null || expected.getCompactRevision() != found.getCompactRevision()) {
             return null;
         }
@@ -58,18 +54,6 @@ final class Comparison implements AutoCloseable {
                     + ". Restart the migration from a new snapshot");
         }
         return new Comparison(source, target, revision);
-    }
-
-    private static @Nullable HashKVResponse hash(Cluster cluster, long revision) throws IOException {
-        CompletableFuture<HashKVResponse> hash = cluster.hash(revision);
-        try {
-            return hash.join();
-        } catch (CompletionException e) {
-            if (e.getCause() instanceof RefusedException refusal && refusal.error() == EtcdError.COMPACTED) {
-                return null;
-            }
-            throw e.getCause() instanceof IOException failure ? failure : new IOException(e);
-        }
     }
 
     /** Takes the next change of the source. */
