@@ -116,7 +116,7 @@ final class EncryptionController implements AutoCloseable {
 
     /** Does the first thing that is due, and says how long to pause. */
     private long step()
-            throws KeyServiceException, KeyringChangeException, OutdatedException, UnusableValueException, IOException,
+            throws KeyServiceException, KeyringChangeException, UnusableValueException, IOException,
                     InterruptedException {
         EncryptionState state = core.state();
         Keyring keyring = MemberEncryption.keyringOf(state);
@@ -156,8 +156,7 @@ final class EncryptionController implements AutoCloseable {
         return dissenters.isEmpty() || (core.encryptsAtOnce() && state.getVersion() == 0);
     }
 
-    private long activate(EncryptionState state, Keyring keyring)
-            throws KeyringChangeException, OutdatedException, InterruptedException {
+    private long activate(EncryptionState state, Keyring keyring) throws KeyringChangeException, InterruptedException {
         if (!peers.mayActivate(keyring, peers.ask())) {
             return POLL_MILLIS;
         }
@@ -165,9 +164,7 @@ final class EncryptionController implements AutoCloseable {
         return 1;
     }
 
-    private long reencrypt()
-            throws KeyringChangeException, OutdatedException, UnusableValueException, IOException,
-                    InterruptedException {
+    private long reencrypt() throws KeyringChangeException, UnusableValueException, IOException, InterruptedException {
         UnwrappedKeyring keyring = unwrapped();
         EncryptionRules now = rules.current();
         refuseIfBlocked(now.state());
@@ -192,7 +189,7 @@ final class EncryptionController implements AutoCloseable {
 
     /** Rotates keys without anybody asking, as the settings want it. */
     private void rotateOnSchedule(Keyring keyring)
-            throws KeyServiceException, KeyringChangeException, OutdatedException, InterruptedException {
+            throws KeyServiceException, KeyringChangeException, InterruptedException {
         if (!settings.rotateDekEvery().isZero()
                 && keyring.active().created().plus(settings.rotateDekEvery()).isBefore(Instant.now())) {
             keyrings.addEpoch();
@@ -205,7 +202,7 @@ final class EncryptionController implements AutoCloseable {
     }
 
     private long retire(EncryptionState state, Keyring keyring)
-            throws KeyringChangeException, OutdatedException, IOException, InterruptedException {
+            throws KeyringChangeException, IOException, InterruptedException {
         Keyring.Epoch candidate = PeerEncryptionPoll.retirementCandidate(state, keyring);
         if (candidate == null) {
             return IDLE_MILLIS;
@@ -223,7 +220,7 @@ final class EncryptionController implements AutoCloseable {
 
     /** Whether no row needs the epochs up to {@code lastEpoch}. Restarts re-encryption if that would free them. */
     private boolean mayDestroy(EncryptionRules now, int lastEpoch, List<RewrittenRow> pending)
-            throws KeyringChangeException, OutdatedException, IOException, InterruptedException {
+            throws KeyringChangeException, IOException, InterruptedException {
         EpochAudit.Finding finding = audit.run(now, unwrapped(), lastEpoch, pending);
         if (finding == EpochAudit.Finding.NEEDS_REENCRYPTION) {
             keyrings.restartReencryption(now.state());

@@ -53,7 +53,7 @@ public final class KeyringAdminService {
     }
 
     /** A change could not be made; nothing was done. The message says why. */
-    public static final class KeyringChangeException extends Exception {
+    public static class KeyringChangeException extends Exception {
 
         private static final long serialVersionUID = 1;
 
@@ -63,9 +63,12 @@ public final class KeyringAdminService {
     }
 
     /** The change lost against another one: look again, and make it from what is there now. */
-    static final class OutdatedException extends Exception {
-
+    static final class OutdatedException extends KeyringChangeException {
         private static final long serialVersionUID = 1;
+
+        OutdatedException() {
+            super("the keyring was modified concurrently");
+        }
     }
 
     /** Common names of client certificates that may ask for the rest. */
@@ -105,7 +108,7 @@ public final class KeyringAdminService {
     }
 
     private interface KeyringChange {
-        Keyring make() throws KeyServiceException, KeyringChangeException, OutdatedException, InterruptedException;
+        Keyring make() throws KeyServiceException, KeyringChangeException, InterruptedException;
     }
 
     private static Keyring repeat(KeyringChange change) throws KeyringChangeException {
@@ -129,8 +132,7 @@ public final class KeyringAdminService {
     }
 
     /** Encrypts what the settings name, and nothing else; makes the keyring if there is none. */
-    void adoptSettings(EncryptionState state)
-            throws KeyServiceException, KeyringChangeException, OutdatedException, InterruptedException {
+    void adoptSettings(EncryptionState state) throws KeyServiceException, KeyringChangeException, InterruptedException {
         Keyring present = MemberEncryption.keyringOf(state);
         Keyring keyring = present == null ? editor.create() : present;
         Set<ByteString> secret = new LinkedHashSet<>(MemberEncryption.bytes(settings.prefixes()));
@@ -145,7 +147,7 @@ public final class KeyringAdminService {
     }
 
     /** Wraps the seeds with the key service's current key. */
-    Keyring rewrap() throws KeyServiceException, KeyringChangeException, OutdatedException, InterruptedException {
+    Keyring rewrap() throws KeyServiceException, KeyringChangeException, InterruptedException {
         EncryptionState state = core.state();
         Keyring keyring = presentIn(state);
         UnwrappedKeyring unwrapped = unwrapper.keyring();
@@ -160,7 +162,7 @@ public final class KeyringAdminService {
     }
 
     /** Adds an epoch, with which nothing is written until it is activated. */
-    Keyring addEpoch() throws KeyServiceException, KeyringChangeException, OutdatedException, InterruptedException {
+    Keyring addEpoch() throws KeyServiceException, KeyringChangeException, InterruptedException {
         EncryptionState state = core.state();
         Keyring keyring = presentIn(state);
         if (keyring.newest().number() > keyring.activeEpoch()) {
@@ -173,23 +175,20 @@ public final class KeyringAdminService {
     }
 
     /** Writes values with the newest epoch from now on, and has stored ones rewritten. */
-    void activateNewest(EncryptionState state, Keyring keyring)
-            throws KeyringChangeException, OutdatedException, InterruptedException {
+    void activateNewest(EncryptionState state, Keyring keyring) throws KeyringChangeException, InterruptedException {
         int epoch = keyring.newest().number();
         replace(state, keyring.activated(epoch), true);
         LOG.info("values are now written with epoch {}: stored values are re-encrypted in the background", epoch);
     }
 
     /** Starts re-encryption again from the first row. */
-    void restartReencryption(EncryptionState state)
-            throws KeyringChangeException, OutdatedException, InterruptedException {
+    void restartReencryption(EncryptionState state) throws KeyringChangeException, InterruptedException {
         replace(state, presentIn(state), true);
         LOG.warn("stored values still need an old data key: restarting re-encryption");
     }
 
     /** Destroys the seed of the oldest epoch. */
-    void retireOldest(EncryptionState state, Keyring keyring)
-            throws KeyringChangeException, OutdatedException, InterruptedException {
+    void retireOldest(EncryptionState state, Keyring keyring) throws KeyringChangeException, InterruptedException {
         int epoch = keyring.inUse().get(0).number();
         replace(state, keyring.retired(epoch, Instant.now()), false);
         LOG.info("epoch {} is retired: its seed is destroyed", epoch);
@@ -205,7 +204,7 @@ public final class KeyringAdminService {
 
     /** Another keyring for the same keys; with another active epoch, everything is rewritten. */
     private void replace(EncryptionState state, Keyring keyring, boolean rewrite)
-            throws KeyringChangeException, OutdatedException, InterruptedException {
+            throws KeyringChangeException, InterruptedException {
         propose(changeOf(state, keyring)
                 .addAllSecretPrefixes(state.getSecretPrefixesList())
                 .addAllFormerPrefixes(state.getFormerPrefixesList())
@@ -229,14 +228,13 @@ public final class KeyringAdminService {
         return ByteString.copyFrom(ValueCipher.start(keyring.id(), epoch));
     }
 
-    private void propose(EncryptionChange.Builder change)
-            throws KeyringChangeException, OutdatedException, InterruptedException {
+    private void propose(EncryptionChange.Builder change) throws KeyringChangeException, InterruptedException {
         var unused = await(callback -> core.change(change.build(), callback));
     }
 
     /** Waits for what comes of a request to the log. */
     static EncryptionState await(Consumer<ResponseCallback<EncryptionState>> request)
-            throws OutdatedException, KeyringChangeException, InterruptedException {
+            throws KeyringChangeException, InterruptedException {
         try {
             return Answers.ask(request).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (TimeoutException e) {
