@@ -2,6 +2,7 @@ package io.garboard.proxy.concurrency;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Parser;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.Compare.CompareResult;
 import io.garboard.etcd.rpc.PutRequest;
@@ -104,14 +105,16 @@ record Contenders(ByteString name) {
     }
 
     static List<KeyValue> rows(RangeResponse response) {
-        return response.getKvsList().stream().map(Contenders::row).toList();
+        return response.getKvsList().stream()
+                .map(row -> parse(KeyValue.parser(), row))
+                .toList();
     }
 
-    private static KeyValue row(ByteString encoded) {
+    static <T> T parse(Parser<T> parser, ByteString encoded) {
         try {
-            return KeyValue.parseFrom(encoded);
+            return parser.parseFrom(encoded);
         } catch (InvalidProtocolBufferException e) {
-            throw new IllegalStateException("the member returned a malformed row", e);
+            throw new IllegalStateException("the member returned a malformed row or event", e);
         }
     }
 }

@@ -1,7 +1,6 @@
 package io.garboard.proxy.concurrency;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.service.WatchStream;
 import io.garboard.etcd.election.LeaderRequest;
@@ -129,7 +128,7 @@ final class ObserveExchange extends PolledExchange<LeaderRequest, LeaderResponse
             return;
         }
         for (ByteString encoded : response.getEventsList()) {
-            Event event = event(encoded);
+            Event event = Contenders.parse(Event.parser(), encoded);
             boolean deleted = event.getType() == Event.EventType.DELETE;
             if (hasLeader && deleted) {
                 stopWatching();
@@ -144,14 +143,6 @@ final class ObserveExchange extends PolledExchange<LeaderRequest, LeaderResponse
                 follow(response.getHeader().toBuilder().setRevision(revision).build(), event.getKv());
                 return;
             }
-        }
-    }
-
-    private static Event event(ByteString encoded) {
-        try {
-            return Event.parseFrom(encoded);
-        } catch (InvalidProtocolBufferException e) {
-            throw new IllegalStateException("the member returned a malformed event", e);
         }
     }
 

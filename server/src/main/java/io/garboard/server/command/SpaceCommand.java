@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -109,7 +110,7 @@ final class SpaceCommand implements Callable<Integer> {
         } else {
             table.add(by.name(), "KEYS", "BYTES", "WRITES");
         }
-        groups(space).forEach(entry -> add(table, entry.getKey(), entry.getValue()));
+        groups(space).forEach(entry -> table.add(row(entry.getKey(), entry.getValue())));
         out.print(table);
         print(out, "largest objects", space.getLargestList());
         print(out, "most written objects", space.getMostWrittenList());
@@ -173,18 +174,11 @@ final class SpaceCommand implements Callable<Integer> {
                 .build();
     }
 
-    private static void add(TextTable table, List<String> names, Usage usage) {
-        Object keys = usage.getKeys();
-        Object bytes = TextTable.bytes(usage.getBytes());
-        if (names.size() == 1) {
-            table.add(shown(names.get(0)), keys, bytes, usage.getWrites());
-        } else {
-            table.add(shown(names.get(0)), shown(names.get(1)), keys, bytes, usage.getWrites());
-        }
-    }
-
-    private static String shown(String name) {
-        return name.isEmpty() ? "-" : name;
+    private static Object[] row(List<String> names, Usage usage) {
+        return Stream.concat(
+                        names.stream().map(name -> name.isEmpty() ? "-" : name),
+                        Stream.<Object>of(usage.getKeys(), TextTable.bytes(usage.getBytes()), usage.getWrites()))
+                .toArray();
     }
 
     private void print(PrintWriter out, String title, List<ObjectUsage> objects) {
