@@ -29,10 +29,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** {@code garboard backup …}: what is in a store that servers keep up to date with {@code --backup-config}. */
 @Command(name = "backup", description = "List, verify and restore automatic backups.")
@@ -40,10 +37,6 @@ final class BackupCommand {
 
     private static final String ENCRYPTED = ": it has encrypted files, so name their keyService in the configuration";
     private static final String PLUGINS = "Directory of backup store and key service plugins.";
-
-    @Spec
-    @SuppressWarnings("NullAway.Init") // picocli sets it
-    private CommandSpec spec;
 
     /** Where the store is. */
     static final class StoreFlags {
@@ -163,7 +156,7 @@ final class BackupCommand {
             throws IOException {
         String timeline = flags.timeline;
         if (timeline == null) {
-            throw new ParameterException(spec.commandLine(), "give the obsolete history with --timeline");
+            throw output.misuse("give the obsolete history with --timeline");
         }
         try (BackupStore store = flags.open(pluginDir)) {
             Catalog catalog = Catalog.read(store);
@@ -246,14 +239,14 @@ final class BackupCommand {
             @Option(names = "--to-revision", paramLabel = "N", description = "The revision to restore.") long revision,
             @Mixin NewMember member)
             throws IOException {
-        member.checkBump(spec.commandLine());
+        member.checkBump(output);
         if (revision < 0 || (revision > 0 && time != null)) {
-            throw new ParameterException(spec.commandLine(), "give either --to or --to-revision, which is above 0");
+            throw output.misuse("give either --to or --to-revision, which is above 0");
         }
         try (BackupStore store = flags.open(member.config().pluginDir())) {
             Catalog catalog = Catalog.read(store);
             RestoreTarget target = time != null
-                    ? new RestoreTarget.AtTime(instant(time))
+                    ? new RestoreTarget.AtTime(instant(time, output))
                     : revision > 0 ? new RestoreTarget.AtRevision(revision) : new RestoreTarget.Newest();
             RestorePlan plan = RestorePlan.of(catalog, flags.candidates(store, catalog), target);
             output.line("restoring revision " + plan.revision() + " of cluster "
@@ -272,12 +265,11 @@ final class BackupCommand {
         }
     }
 
-    private Instant instant(String time) {
+    private static Instant instant(String time, Output output) {
         try {
             return Instant.parse(time);
         } catch (DateTimeParseException e) {
-            throw new ParameterException(
-                    spec.commandLine(), "--to: '" + time + "' (expected: as in 2026-12-17T09:30:00Z)", e);
+            throw output.misuse("--to: '" + time + "' (expected: as in 2026-12-17T09:30:00Z)");
         }
     }
 }

@@ -9,10 +9,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /** What the new member is to be; each is a flag of the server, which knows its default. */
@@ -67,12 +65,10 @@ final class NewMember {
             description = "Mark the bumped revision as compacted. Required with --bump-revision.")
     private boolean markCompacted;
 
-    void checkBump(CommandLine command) {
+    void checkBump(Output output) {
         if (bumpRevision < 0 || markCompacted != bumpRevision > 0) {
-            throw new ParameterException(
-                    command,
-                    "--mark-compacted required if --revision-bump > 0: give both --mark-compacted and a"
-                            + " positive --bump-revision, or neither");
+            throw output.misuse("--mark-compacted required if --revision-bump > 0: give both --mark-compacted and a"
+                    + " positive --bump-revision, or neither");
         }
     }
 

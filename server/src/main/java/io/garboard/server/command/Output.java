@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.garboard.server.logging.Printable;
 import java.io.IOException;
+import java.io.PrintWriter;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -34,7 +35,7 @@ final class Output {
             description = "simple (default), json or table; snapshot status also takes fields.")
     void format(Format wanted) {
         if (wanted == Format.FIELDS && !spec.qualifiedName().endsWith("snapshot status")) {
-            throw new ParameterException(spec.commandLine(), "only snapshot status takes -w fields; use -w json");
+            throw misuse("only snapshot status takes -w fields; use -w json");
         }
         format = wanted;
     }
@@ -76,6 +77,16 @@ final class Output {
         for (String line : text.stripTrailing().split("\n", -1)) {
             print(line);
         }
+    }
+
+    /** An error in the arguments, which is shown with the usage of this very command. */
+    ParameterException misuse(String text) {
+        return new ParameterException(spec.commandLine(), text);
+    }
+
+    /** For tables, which escape their cells themselves. */
+    PrintWriter out() {
+        return spec.commandLine().getOut();
     }
 
     void warn(String text) {

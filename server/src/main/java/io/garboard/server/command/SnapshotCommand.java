@@ -14,10 +14,8 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /**
  * {@code garboard snapshot …}: saves a member's state, and makes a member of it again. Flags and output are etcdutl's.
@@ -26,10 +24,6 @@ import picocli.CommandLine.Spec;
 final class SnapshotCommand {
 
     private static final String FILE = "A snapshot of Garboard or etcd.";
-
-    @Spec
-    @SuppressWarnings("NullAway.Init") // picocli sets it
-    private CommandSpec spec;
 
     @Command(description = "Save a snapshot of a running member, in etcd's format.")
     void save(@Mixin Output output, @Mixin MemberConnection member, @Parameters(paramLabel = "FILE") Path file)
@@ -140,7 +134,7 @@ final class SnapshotCommand {
                             description = "Skip the integrity check, for a database copied from a data directory.")
                     boolean skipHashCheck)
             throws IOException {
-        member.checkBump(spec.commandLine());
+        member.checkBump(output);
         long revision;
         try (Progress progress = output.progress("to restore")) {
             revision = Restoration.run(

@@ -18,10 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** {@code garboard space}: what fills the store. */
 @Command(
@@ -30,10 +27,6 @@ import picocli.CommandLine.Spec;
 final class SpaceCommand implements Callable<Integer> {
 
     private static final long ASK_MILLIS = 500;
-
-    @Spec
-    @SuppressWarnings("NullAway.Init") // picocli sets it
-    private CommandSpec spec;
 
     @Mixin
     private final MemberConnection member = new MemberConnection();
@@ -67,7 +60,7 @@ final class SpaceCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException {
         if (lines < 0) {
-            throw new ParameterException(spec.commandLine(), "--lines: " + lines + " (expected: 0 or more)");
+            throw output.misuse("--lines: " + lines + " (expected: 0 or more)");
         }
         SpaceResponse space;
         try (MemberClient client = member.open();
@@ -82,7 +75,7 @@ final class SpaceCommand implements Callable<Integer> {
         if (output.isJson()) {
             output.json(json(space));
         } else {
-            print(spec.commandLine().getOut(), space);
+            print(output.out(), space);
         }
         return 0;
     }

@@ -13,10 +13,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** {@code garboard top}: who reads and writes what now. */
 @Command(name = "top", description = "Show a member's live request rates by resource, namespace and client.")
@@ -31,10 +28,6 @@ final class TopCommand implements Callable<Integer> {
     @Mixin
     private final Output output = new Output();
 
-    @Spec
-    @SuppressWarnings("NullAway.Init") // picocli sets it
-    private CommandSpec spec;
-
     @Option(
             names = "--once",
             description = "Print one sample and exit. Implied by -w json, or if stdout is not a terminal.")
@@ -46,9 +39,9 @@ final class TopCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException {
         if (lines < 0) {
-            throw new ParameterException(spec.commandLine(), "--lines: " + lines + " (expected: 0 or more)");
+            throw output.misuse("--lines: " + lines + " (expected: 0 or more)");
         }
-        PrintWriter out = spec.commandLine().getOut();
+        PrintWriter out = output.out();
         boolean repeats = !once && !output.isJson() && Boolean.getBoolean("garboard.terminal");
         try (MemberClient client = member.open()) {
             // The first question begins the counting.
