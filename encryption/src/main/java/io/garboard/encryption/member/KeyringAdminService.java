@@ -128,7 +128,7 @@ public final class KeyringAdminService {
 
     private static KeyringChangeException stopping() {
         Thread.currentThread().interrupt();
-        return new KeyringChangeException("the member stops");
+        return new KeyringChangeException("the member is shutting down");
     }
 
     /** Encrypts what the settings name, and nothing else; makes the keyring if there is none. */

@@ -228,7 +228,7 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
         if (keys.keyring() == null) {
             return keys.reason();
         }
-        return keys.isUnwrapping() ? "" : "the key service does not answer; keys in memory go on to be used";
+        return keys.isUnwrapping() ? "" : "the key service is unavailable; the keys in memory stay in use";
     }
 
     @Override

@@ -51,7 +51,7 @@ final class PeerEncryptionPoll {
         try {
             return answers.get(30, TimeUnit.SECONDS);
         } catch (ExecutionException | TimeoutException e) {
-            throw new IllegalStateException("members were asked, and nobody said that they were", e);
+            throw new IllegalStateException("the poll of the members did not complete", e);
         }
     }
 

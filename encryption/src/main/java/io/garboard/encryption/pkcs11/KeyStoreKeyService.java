@@ -177,7 +177,7 @@ final class KeyStoreKeyService implements KeyEncryptionService {
                 || (cause != null && cause.getCause() instanceof UnrecoverableKeyException);
         if (refused) {
             return new KeyServiceException(
-                    REFUSED, opener.name() + " refuses the PIN, or the use of the key: " + cause, e);
+                    REFUSED, opener.name() + " rejected the PIN or the use of the key: " + cause, e);
         }
         return unavailable("cannot be used: " + cause, e);
     }

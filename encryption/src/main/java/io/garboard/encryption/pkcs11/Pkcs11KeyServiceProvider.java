@@ -28,7 +28,7 @@ public final class Pkcs11KeyServiceProvider implements KeyEncryptionServiceProvi
             "garboard-",
             "AES keys whose label is this and a number are used; the highest number is the current one.");
     static final KeyServiceOption PIN_FILE = KeyServiceOption.optional(
-            "pinFile", "", "File that holds the PIN or password, read anew for each login; empty for pinVariable.");
+            "pinFile", "", "File that holds the PIN or password, read at every login; empty for pinVariable.");
     static final KeyServiceOption PIN_VARIABLE = KeyServiceOption.optional(
             "pinVariable", "GARBOARD_PIN", "Environment variable that holds the PIN, if there is no pinFile.");
 

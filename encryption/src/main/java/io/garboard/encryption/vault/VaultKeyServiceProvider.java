@@ -25,7 +25,7 @@ public final class VaultKeyServiceProvider implements KeyEncryptionServiceProvid
     static final KeyServiceOption NAMESPACE =
             KeyServiceOption.optional("namespace", "", "Namespace, sent as X-Vault-Namespace; empty for none.");
     static final KeyServiceOption TOKEN_FILE = KeyServiceOption.optional(
-            "tokenFile", "", "File that holds the token, read anew for each call; empty for tokenVariable.");
+            "tokenFile", "", "File that holds the token, read on every call; empty for tokenVariable.");
     static final KeyServiceOption TOKEN_VARIABLE = KeyServiceOption.optional(
             "tokenVariable", "VAULT_TOKEN", "Environment variable that holds the token, if there is no tokenFile.");
     static final KeyServiceOption RENEW_TOKEN = KeyServiceOption.optional(

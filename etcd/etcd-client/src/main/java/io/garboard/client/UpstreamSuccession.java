@@ -114,7 +114,8 @@ final class UpstreamSuccession implements AutoCloseable {
         long began = System.nanoTime();
         while (!look(next)) {
             if (TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began) > timeoutMillis) {
-                throw new IOException("it is not known which is in use, " + upstream + " or " + next + ": " + trouble);
+                throw new IOException(
+                        "cannot tell which cluster is in use, " + upstream + " or " + next + ": " + trouble);
             }
             TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
         }
@@ -169,7 +170,7 @@ final class UpstreamSuccession implements AutoCloseable {
             }
             // Its host may be gone without a word, and nobody would notice.
             TimeUnit.MILLISECONDS.sleep(GOODBYE_MILLIS);
-            upstream.abandonAll("its place was taken");
+            upstream.abandonAll("the successor has taken over");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -180,7 +181,7 @@ final class UpstreamSuccession implements AutoCloseable {
         try {
             var unused = look(next);
         } catch (RuntimeException e) {
-            LOG.error("cannot see which cluster is in use", e);
+            LOG.error("failed to check which cluster is in use", e);
         }
     }
 
@@ -200,7 +201,7 @@ final class UpstreamSuccession implements AutoCloseable {
             case SUCCESSOR -> {
                 use = new Use(next, 0);
                 LOG.warn("{} has taken over from {}", next, upstream);
-                upstream.endStreams(next + " has taken its place");
+                upstream.endStreams(next + " has taken over");
                 return true;
             }
             case PENDING -> {
@@ -285,7 +286,7 @@ final class UpstreamSuccession implements AutoCloseable {
     private void tell(String now) {
         if (!now.equals(trouble)) {
             trouble = now;
-            LOG.warn("cannot see whether it is in use: {}", now);
+            LOG.warn("failed to check for a takeover: {}", now);
         }
     }
 

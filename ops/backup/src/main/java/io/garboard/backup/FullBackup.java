@@ -89,7 +89,7 @@ final class FullBackup {
 
     /** Nothing is saved any more; whoever still waits is told. Any thread. */
     void close() {
-        fail(takeRequests(), new IOException("this member stops"));
+        fail(takeRequests(), new IOException("the member is shutting down"));
     }
 
     private List<CompletableFuture<BackupFile>> takeRequests() {

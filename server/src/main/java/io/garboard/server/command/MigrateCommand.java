@@ -156,7 +156,7 @@ final class MigrateCommand implements Callable<Integer> {
             old.save(file, progress::left);
         }
         output.result(
-                "saved at " + file + ": restore the new cluster from it, start it, and go on with --to",
+                "saved at " + file + ": restore the new cluster from it, start it, and continue with --to",
                 event("saved").put("file", file.toString()));
         output.line(
                 "if the new cluster is an etcd, run --to with --wait before starting it, so that no lease expires there");

@@ -103,7 +103,7 @@ class KeyServiceOutageTest {
 
             service.goDown();
             passUntil("it is noticed", () -> up(meters) == 0);
-            assertThat(member.trouble()).isEqualTo("the key service does not answer; keys in memory go on to be used");
+            assertThat(member.trouble()).isEqualTo("the key service is unavailable; the keys in memory stay in use");
             assertThat(Requests.get(member.member, "s")).isEqualTo("secret");
             assertThat(Requests.put(member.member, "s", "newer")).isEqualTo("ok");
             assertThat(meters.get("garboard_encryption_key_service_seconds_since_answer")

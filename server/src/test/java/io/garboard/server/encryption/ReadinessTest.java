@@ -64,8 +64,8 @@ class ReadinessTest {
 
                 service.goDown();
                 passUntil("it tells that it is down again", () -> get(url + "?verbose")
-                        .equals("200 " + OTHERS + "[!]encryption degraded: the key service does not answer; keys in"
-                                + " memory go on to be used\nok\n"));
+                        .equals("200 " + OTHERS + "[!]encryption degraded: the key service is unavailable; the keys in"
+                                + " memory stay in use\nok\n"));
             } finally {
                 proxy.stop();
             }
