@@ -1,5 +1,8 @@
 package io.garboard.encryption.config;
 
+import io.garboard.spi.encryption.KeyServiceException;
+import io.garboard.spi.encryption.KeyServiceOption;
+import io.garboard.spi.encryption.KeyServiceOptions;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
@@ -8,10 +11,12 @@ import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 
 /** Reads text files as editors and shells save them: UTF-8, or whatever a byte order mark (BOM) announces. */
 public final class TextFiles {
@@ -47,6 +52,15 @@ public final class TextFiles {
         Arrays.fill(chars.array(), '\0');
         Arrays.fill(utf8.array(), (byte) 0);
         return content;
+    }
+
+    /** The file that an option of a key service names, if it is set. */
+    public static Optional<Path> path(KeyServiceOptions options, KeyServiceOption option) throws KeyServiceException {
+        try {
+            return options.optionalText(option).map(Path::of);
+        } catch (InvalidPathException e) {
+            throw options.badValue(option, "a path");
+        }
     }
 
     private static Charset skipBom(ByteBuffer bytes) {

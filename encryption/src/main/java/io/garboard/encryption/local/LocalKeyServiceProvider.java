@@ -1,12 +1,12 @@
 package io.garboard.encryption.local;
 
+import io.garboard.encryption.config.TextFiles;
 import io.garboard.spi.encryption.KeyEncryptionService;
 import io.garboard.spi.encryption.KeyEncryptionServiceProvider;
 import io.garboard.spi.encryption.KeyServiceConfig;
 import io.garboard.spi.encryption.KeyServiceException;
 import io.garboard.spi.encryption.KeyServiceOption;
 import io.garboard.spi.encryption.KeyServiceOptions;
-import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.InstantSource;
@@ -31,12 +31,8 @@ public final class LocalKeyServiceProvider implements KeyEncryptionServiceProvid
     @Override
     public KeyEncryptionService open(KeyServiceConfig config) throws KeyServiceException {
         KeyServiceOptions options = KeyServiceOptions.of(config, this);
-        try {
-            Path path = Path.of(options.text(KEY_FILE));
-            SecureRandom random = new SecureRandom();
-            return new LocalKeyService(path, new LocalKeyFile(path, random, InstantSource.system()), random);
-        } catch (InvalidPathException e) {
-            throw options.badValue(KEY_FILE, "a path");
-        }
+        Path path = TextFiles.path(options, KEY_FILE).orElseThrow();
+        SecureRandom random = new SecureRandom();
+        return new LocalKeyService(path, new LocalKeyFile(path, random, InstantSource.system()), random);
     }
 }

@@ -1,12 +1,12 @@
 package io.garboard.encryption.pkcs11;
 
+import io.garboard.encryption.config.TextFiles;
 import io.garboard.spi.encryption.KeyEncryptionService;
 import io.garboard.spi.encryption.KeyEncryptionServiceProvider;
 import io.garboard.spi.encryption.KeyServiceConfig;
 import io.garboard.spi.encryption.KeyServiceException;
 import io.garboard.spi.encryption.KeyServiceOption;
 import io.garboard.spi.encryption.KeyServiceOptions;
-import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.List;
@@ -56,8 +56,8 @@ public final class Pkcs11KeyServiceProvider implements KeyEncryptionServiceProvi
     @Override
     public KeyEncryptionService open(KeyServiceConfig config) throws KeyServiceException {
         KeyServiceOptions options = KeyServiceOptions.of(config, this);
-        Optional<Path> token = path(options, CONFIG_FILE);
-        Optional<Path> file = path(options, KEY_STORE_FILE);
+        Optional<Path> token = TextFiles.path(options, CONFIG_FILE);
+        Optional<Path> file = TextFiles.path(options, KEY_STORE_FILE);
         if (token.isPresent() == file.isPresent()) {
             throw options.badValue(CONFIG_FILE, "a path, or nothing and a path as keyStoreFile");
         }
@@ -67,19 +67,11 @@ public final class Pkcs11KeyServiceProvider implements KeyEncryptionServiceProvi
         if (!options.text(PIN_VARIABLE).matches("[A-Za-z_][A-Za-z0-9_]*")) {
             throw options.badValue(PIN_VARIABLE, "the name of an environment variable");
         }
-        Pin pin = new Pin(path(options, PIN_FILE), options.text(PIN_VARIABLE), environment);
+        Pin pin = new Pin(TextFiles.path(options, PIN_FILE), options.text(PIN_VARIABLE), environment);
         KeyStoreOpener opener = token.isPresent()
                 ? new KeyStoreOpener.Pkcs11Token(token.get(), pin)
                 : new KeyStoreOpener.Pkcs12File(file.orElseThrow(), pin);
         return new KeyStoreKeyService(
                 opener, options.text(KEY_LABEL_PREFIX), config.timeoutMillis(), new SecureRandom());
-    }
-
-    private static Optional<Path> path(KeyServiceOptions options, KeyServiceOption option) throws KeyServiceException {
-        try {
-            return options.optionalText(option).map(Path::of);
-        } catch (InvalidPathException e) {
-            throw options.badValue(option, "a path");
-        }
     }
 }

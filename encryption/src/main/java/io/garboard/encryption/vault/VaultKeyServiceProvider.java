@@ -1,5 +1,6 @@
 package io.garboard.encryption.vault;
 
+import io.garboard.encryption.config.TextFiles;
 import io.garboard.spi.encryption.KeyEncryptionService;
 import io.garboard.spi.encryption.KeyEncryptionServiceProvider;
 import io.garboard.spi.encryption.KeyServiceConfig;
@@ -7,8 +8,6 @@ import io.garboard.spi.encryption.KeyServiceException;
 import io.garboard.spi.encryption.KeyServiceOption;
 import io.garboard.spi.encryption.KeyServiceOptions;
 import java.net.URI;
-import java.nio.file.InvalidPathException;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
@@ -60,12 +59,14 @@ public final class VaultKeyServiceProvider implements KeyEncryptionServiceProvid
     public KeyEncryptionService open(KeyServiceConfig config) throws KeyServiceException {
         KeyServiceOptions options = KeyServiceOptions.of(config, this);
         VaultToken token = new VaultToken(
-                path(options, TOKEN_FILE), matching(options, TOKEN_VARIABLE, "[A-Za-z_][A-Za-z0-9_]*"), environment);
+                TextFiles.path(options, TOKEN_FILE),
+                matching(options, TOKEN_VARIABLE, "[A-Za-z_][A-Za-z0-9_]*"),
+                environment);
         VaultClient client = new VaultClient(
                 address(options),
                 Optional.of(matching(options, NAMESPACE, "[A-Za-z0-9._/-]*")).filter(name -> !name.isEmpty()),
                 token,
-                path(options, CA_FILE),
+                TextFiles.path(options, CA_FILE),
                 config.timeoutMillis());
         TokenRenewal renewal = options.flag(RENEW_TOKEN) ? new TokenRenewal(client, token, System::nanoTime) : null;
         VaultKeyService service = new VaultKeyService(
@@ -102,13 +103,5 @@ public final class VaultKeyServiceProvider implements KeyEncryptionServiceProvid
             throw options.badValue(option, "of the form " + pattern);
         }
         return text;
-    }
-
-    private static Optional<Path> path(KeyServiceOptions options, KeyServiceOption option) throws KeyServiceException {
-        try {
-            return options.optionalText(option).map(Path::of);
-        } catch (InvalidPathException e) {
-            throw options.badValue(option, "a path");
-        }
     }
 }
