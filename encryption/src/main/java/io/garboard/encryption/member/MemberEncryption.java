@@ -135,12 +135,6 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
         }
     }
 
-    /** The oldest epoch that stored values may be of; 0 if nothing is encrypted. */
-    public static int oldestEpoch(EncryptionState state) {
-        Keyring keyring = keyringOf(state);
-        return keyring == null ? 0 : keyring.inUse().get(0).number();
-    }
-
     /** The replicated keyring; null if there is none, or none that can be read. */
     static @Nullable Keyring keyringOf(EncryptionState state) {
         try {

@@ -78,6 +78,12 @@ public final class RestoredEncryption {
         return keyring == null ? "" : keyring.id().toString();
     }
 
+    /** The oldest epoch that stored values may be of; 0 if nothing is encrypted. */
+    public static int oldestEpoch(EncryptionState state) {
+        Keyring keyring = MemberEncryption.keyringOf(state);
+        return keyring == null ? 0 : keyring.inUse().get(0).number();
+    }
+
     /** Names the key encryption keys that a member needs to read the state's values. */
     public static List<String> neededKeys(EncryptionState state) throws IOException {
         return state.getKeyring().isEmpty()

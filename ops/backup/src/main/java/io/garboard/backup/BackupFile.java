@@ -2,7 +2,6 @@ package io.garboard.backup;
 
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.command.Reencryption;
-import io.garboard.encryption.member.MemberEncryption;
 import io.garboard.encryption.member.RestoredEncryption;
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -90,7 +89,7 @@ public record BackupFile(
             return new Keys(
                     id.substring(0, Math.min(8, id.length())),
                     last.getComplete() ? last.getNumber() : Math.max(0, last.getNumber() - 1),
-                    MemberEncryption.oldestEpoch(state));
+                    RestoredEncryption.oldestEpoch(state));
         }
 
         private String text() {

@@ -12,7 +12,7 @@ import io.garboard.encryption.cipher.ValueCipher;
 import io.garboard.encryption.keyring.Keyring;
 import io.garboard.encryption.keyring.KeyringEditor;
 import io.garboard.encryption.member.KeyringAdminService;
-import io.garboard.encryption.member.MemberEncryption;
+import io.garboard.encryption.member.RestoredEncryption;
 import io.garboard.etcd.mvcc.KeyValue;
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -87,7 +87,7 @@ final class KeyringSimulation {
                         && state.getReencryption().getComplete(),
                 proxy -> {});
         checkStored(ValueCipher.OVERHEAD_BYTES);
-        runUntil(state -> MemberEncryption.oldestEpoch(state) > 1, this::rotateOnce);
+        runUntil(state -> RestoredEncryption.oldestEpoch(state) > 1, this::rotateOnce);
         checkStored(ValueCipher.OVERHEAD_BYTES);
         turnOff();
         return crashes > 0;
