@@ -6,7 +6,6 @@ import io.garboard.core.mvcc.KeyEntry.RevisionList;
 import io.garboard.core.storage.Tables;
 import io.garboard.spi.storage.ReadView;
 import io.garboard.spi.storage.StorageException;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Arrays;
@@ -25,8 +24,10 @@ final class IndexBlock {
     /** An entry is encoded in memory and never split. */
     private static final int REVISIONS_MAX = 1_600_000;
 
-    private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    private final CodedOutputStream out = CodedOutputStream.newInstance(bytes);
+    private static final int VARINT_BYTES_MAX = 10;
+
+    private byte[] bytes = new byte[4096];
+    private int size;
     private byte[] lastKey = {};
     private int revisions;
 
@@ -40,6 +41,11 @@ final class IndexBlock {
         byte[] key = entry.key();
         // A restore that bumps the revision leaves a row with an empty key.
         int shared = Math.max(0, Arrays.mismatch(lastKey, key));
+        int room = key.length + VARINT_BYTES_MAX * (6 + 2 * count);
+        if (bytes.length - size < room) {
+            bytes = Arrays.copyOf(bytes, Math.max(2 * bytes.length, size + room));
+        }
+        CodedOutputStream out = CodedOutputStream.newInstance(bytes, size, room);
         try {
             out.writeUInt32NoTag(shared);
             out.writeUInt32NoTag(key.length - shared);
@@ -60,13 +66,14 @@ final class IndexBlock {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+        size += out.getTotalBytesWritten();
         lastKey = key;
         revisions += count;
         return true;
     }
 
     int sizeBytes() {
-        return out.getTotalBytesWritten();
+        return size;
     }
 
     int revisions() {
@@ -74,12 +81,7 @@ final class IndexBlock {
     }
 
     byte[] toRow() {
-        try {
-            out.flush();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        return bytes.toByteArray();
+        return Arrays.copyOf(bytes, size);
     }
 
     /** Appends the entries of the block in this row of table meta to an index. */
