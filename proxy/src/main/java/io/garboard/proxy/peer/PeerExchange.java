@@ -52,17 +52,20 @@ final class PeerExchange extends SimpleChannelInboundHandler<Object> {
     @Override
     public void channelActive(ChannelHandlerContext context) {
         Channel stream = context.channel();
-        var unusedEnd = response.whenComplete().whenComplete((done, error) -> stream.close());
+        var unusedEnd = response.whenComplete().whenComplete((done, error) -> {
+            var unused = stream.close();
+        });
         Http2Headers headers = new DefaultHttp2Headers()
                 .scheme(peer.isTls() ? "https" : "http")
                 .authority(peer.authority());
         request.headers().forEach((name, value) -> headers.add(name, value));
-        var unused = stream.writeAndFlush(new DefaultHttp2HeadersFrame(headers)).addListener(sent -> {
-            if (!sent.isSuccess()) {
-                // Such as when the stream ids have run out: only a new connection helps.
-                stream.parent().pipeline().fireExceptionCaught(sent.cause());
-            }
-        });
+        var unusedWrite = stream.writeAndFlush(new DefaultHttp2HeadersFrame(headers))
+                .addListener(sent -> {
+                    if (!sent.isSuccess()) {
+                        // Such as when the stream ids have run out: only a new connection helps.
+                        stream.parent().pipeline().fireExceptionCaught(sent.cause());
+                    }
+                });
         request.subscribe(new Body(stream), stream.eventLoop(), SubscriptionOption.WITH_POOLED_OBJECTS);
     }
 
