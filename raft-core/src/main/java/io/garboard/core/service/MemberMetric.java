@@ -59,7 +59,7 @@ public enum MemberMetric {
     ENGINE_REPLACED(
             Type.GAUGE,
             "garboard_engine_replaced",
-            "1 if the storage engine was damaged when this process started, and the state was built anew."),
+            "1 if the storage engine was corrupt when this process started, and was rebuilt."),
     ENGINE_DAMAGED_ROWS(
             Type.GAUGE,
             "garboard_engine_damaged_rows",

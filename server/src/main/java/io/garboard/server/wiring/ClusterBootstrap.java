@@ -36,7 +36,7 @@ final class ClusterBootstrap {
 
     private static final String REJOIN =
             " It had data in this cluster once and has none now, and a member must not forget"
-                    + " what it has promised. Remove it (etcdctl member remove), add it anew (etcdctl member add), and start it"
+                    + " what it has promised. Remove it (etcdctl member remove), add it again (etcdctl member add), and start it"
                     + " with an empty data directory and --initial-cluster-state=existing.";
 
     private final ClusterSettings rules;

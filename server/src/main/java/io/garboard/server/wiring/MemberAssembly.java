@@ -224,7 +224,7 @@ public final class MemberAssembly implements ServerAssembly {
         if (!different.isEmpty()) {
             throw new StartException("found data inconsistency with peers "
                     + different.stream().map(Long::toHexString).toList()
-                    + ": remove this member, add it anew, and start it with an empty data directory");
+                    + ": remove this member, add it again, and start it with an empty data directory");
         }
     }
 

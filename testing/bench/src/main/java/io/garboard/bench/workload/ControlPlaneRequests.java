@@ -76,7 +76,7 @@ final class ControlPlaneRequests implements Requests {
     private static List<WrittenObject> read() throws IOException {
         InputStream recording = ControlPlaneRequests.class.getResourceAsStream(RECORDING);
         if (recording == null) {
-            throw new IOException("the recording " + RECORDING + " is missing: build the benchmark anew");
+            throw new IOException("the recording " + RECORDING + " is missing: rebuild the benchmark");
         }
         Map<String, List<Integer>> objects = new LinkedHashMap<>();
         try (BufferedReader lines = new BufferedReader(new InputStreamReader(recording, StandardCharsets.US_ASCII))) {
