@@ -110,7 +110,8 @@ final class LastingFault {
                 return "hears nobody";
             }
             case 8 -> {
-                sick.disk.setForceNanos(GRACE_NANOS + WATCHED_NANOS);
+                long endNanos = simulation.schedule.nowNanos() + GRACE_NANOS + WATCHED_NANOS;
+                sick.disk.hang(() -> endNanos - simulation.schedule.nowNanos());
                 return "its fsync hangs";
             }
             case 9 -> {

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,6 +59,8 @@ final class SimulatedDisk implements Disk {
     private long spentNanos;
     /** What a force costs. */
     private long forceNanos = 100_000;
+    /** How long the disk will go on hanging; not positive if it does not. */
+    private LongSupplier hangNanos = () -> 0;
     /** Operations until the machine stops; negative: it does not. */
     private int operationsToCrash = -1;
 
@@ -73,6 +76,11 @@ final class SimulatedDisk implements Disk {
 
     void setForceNanos(long nanos) {
         forceNanos = nanos;
+    }
+
+    /** No fsync returns before that time is over. */
+    void hang(LongSupplier nanosLeft) {
+        hangNanos = nanosLeft;
     }
 
     /** The machine stops with one of the next operations. */
@@ -108,7 +116,8 @@ final class SimulatedDisk implements Disk {
 
     /** How long an fsync on another thread takes: now and then much longer than usual. */
     long drawForceNanos() {
-        return forceNanos + random.nextLong(random.nextInt(20) == 0 ? 40_000_000 : forceNanos / 10 + 1);
+        return Math.max(forceNanos, hangNanos.getAsLong())
+                + random.nextLong(random.nextInt(20) == 0 ? 40_000_000 : forceNanos / 10 + 1);
     }
 
     long spentNanos() {
@@ -251,7 +260,7 @@ final class SimulatedDisk implements Disk {
     @Override
     public void forceDirectory(Path directory) throws IOException {
         operation(true);
-        spentNanos += forceNanos;
+        spentNanos = Math.max(spentNanos + forceNanos, hangNanos.getAsLong());
         unforcedNames.forEach(change -> change.applyTo(durableNames));
         unforcedNames.clear();
     }
@@ -306,7 +315,7 @@ final class SimulatedDisk implements Disk {
         public void force() throws IOException {
             checkBoot();
             operation(true);
-            spentNanos += forceNanos;
+            spentNanos = Math.max(spentNanos + forceNanos, hangNanos.getAsLong());
             if (forcesFailing) {
                 file.takeForForced();
                 throw new Failure("Input/output error");
