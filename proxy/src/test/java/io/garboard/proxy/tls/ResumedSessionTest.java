@@ -37,6 +37,7 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -86,10 +87,7 @@ class ResumedSessionTest {
     private static Server serve(ReloadingTls tls) {
         ServerBuilder builder = Server.builder()
                 .https(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
-                .service(
-                        "/",
-                        (ctx, request) -> HttpResponse.of("since "
-                                + Objects.requireNonNull(ctx.sslSession()).getCreationTime() + "\n"));
+                .service("/", (ctx, request) -> HttpResponse.of("served\n"));
         tls.configure(builder);
         Server server = builder.build();
         server.start().join();
@@ -109,14 +107,15 @@ class ResumedSessionTest {
         tls.reloadIfChanged();
     }
 
-    /** When the server's session began, or "refused". */
+    /** When the session began, as the client has it: BoringSSL's time is in seconds, and is not kept on resumption. Else "refused". */
     private static String ask(Socket socket) {
         try {
             socket.getOutputStream().write("GET / HTTP/1.1\r\nHost: a\r\n\r\n".getBytes(UTF_8));
             return new BufferedReader(new InputStreamReader(socket.getInputStream(), UTF_8))
                     .lines()
-                    .filter(line -> line.startsWith("since"))
+                    .filter(line -> line.equals("served"))
                     .findFirst()
+                    .map(line -> "since " + ((SSLSocket) socket).getSession().getCreationTime())
                     .orElse("refused");
         } catch (IOException | UncheckedIOException e) {
             return "refused";
