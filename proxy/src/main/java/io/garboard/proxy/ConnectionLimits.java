@@ -1,5 +1,8 @@
 package io.garboard.proxy;
 
+import com.sun.management.HotSpotDiagnosticMXBean;
+import java.lang.management.ManagementFactory;
+
 /**
  * What the connections of all clients together, and one of them alone, may take of the process.
  *
@@ -37,5 +40,14 @@ public record ConnectionLimits(int maxConnections, long establishMillis, long co
     /** How many streams all connections together may have open: they take a quarter of the heap. */
     public int allStreams() {
         return (int) Math.min(Integer.MAX_VALUE, Runtime.getRuntime().maxMemory() / 4 / STREAM_BYTES);
+    }
+
+    /** The JVM takes the heap's limit where it is given none. */
+    public static long directMemoryBytes() {
+        HotSpotDiagnosticMXBean jvm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
+        long given = jvm == null
+                ? 0
+                : Long.parseLong(jvm.getVMOption("MaxDirectMemorySize").getValue());
+        return given > 0 ? given : Runtime.getRuntime().maxMemory();
     }
 }

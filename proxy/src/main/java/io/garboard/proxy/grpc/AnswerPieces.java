@@ -5,6 +5,7 @@ import com.google.protobuf.MessageLite;
 import com.google.protobuf.WireFormat;
 import io.garboard.core.mvcc.AnswerBuffer;
 import io.garboard.etcd.wire.RangeResponse;
+import io.garboard.proxy.ConnectionLimits;
 import io.garboard.proxy.call.GrpcErrors;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -17,6 +18,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +40,9 @@ final class AnswerPieces implements AnswerBuffer {
     private final List<ByteBuf> pieces = new ArrayList<>();
     private @Nullable ByteBuffer room;
 
+    /** Of the pool's limit on answers that are being read. */
+    private long reservedBytes;
+
     AnswerPieces(ByteBufAllocator allocator, Pool pool) {
         this.allocator = allocator;
         this.pool = pool;
@@ -50,6 +55,11 @@ final class AnswerPieces implements AnswerBuffer {
     /** Room behind the start of a field {@code kvs} of a range's response: its tag, which is one byte, and its length. */
     @Override
     public ByteBuffer room(int sizeBytes) {
+        if (room != null && room.remaining() < ROW_START_BYTES_MAX + sizeBytes) {
+            int pieceBytes = Math.max(Pool.PIECE_BYTES, ROW_START_BYTES_MAX + sizeBytes);
+            pool.reserve(pieceBytes);
+            reservedBytes += pieceBytes;
+        }
         ByteBuffer current = open(ROW_START_BYTES_MAX + sizeBytes).put(ROW_TAG);
         int rest = sizeBytes;
         while (rest >= 0x80) {
@@ -104,7 +114,7 @@ final class AnswerPieces implements AnswerBuffer {
             pieces.get(0).setByte(0, 0).setInt(1, (int) size);
             ByteBuf frame = pieces.size() == 1 ? pieces.get(0) : joined();
             pieces.clear();
-            room = null;
+            clear();
             return frame;
         } catch (RuntimeException | OutOfMemoryError e) {
             clear();
@@ -143,6 +153,8 @@ final class AnswerPieces implements AnswerBuffer {
     @Override
     public void clear() {
         room = null;
+        pool.readingBytes.addAndGet(-reservedBytes);
+        reservedBytes = 0;
         pieces.forEach(ByteBuf::release);
         pieces.clear();
     }
@@ -163,7 +175,26 @@ final class AnswerPieces implements AnswerBuffer {
         /** The last one that came back is the first to go: the caches still have it. */
         private final Deque<ByteBuffer> idle = new ArrayDeque<>(PIECES_MAX);
 
+        private final long readingBytesMax;
+        private final AtomicLong readingBytes = new AtomicLong();
         private int made;
+
+        /** The last quarter of direct memory is for requests, and for answers on their way out. */
+        Pool() {
+            this(ConnectionLimits.directMemoryBytes() / 4 * 3);
+        }
+
+        Pool(long readingBytesMax) {
+            this.readingBytesMax = readingBytesMax;
+        }
+
+        /** Fails as the allocation would, but before other connections find no memory either. */
+        private void reserve(int bytes) {
+            if (readingBytes.addAndGet(bytes) > readingBytesMax) {
+                readingBytes.addAndGet(-bytes);
+                throw new OutOfMemoryError("range responses exceed " + readingBytesMax + " bytes of direct memory");
+            }
+        }
 
         /** A piece of {@link #PIECE_BYTES}, with whatever was in it before. Its memory comes back when it is released. */
         ByteBuf take(ByteBufAllocator allocator) {

@@ -1,6 +1,7 @@
 package io.garboard.proxy.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.garboard.etcd.wire.RangeResponse;
@@ -107,6 +108,25 @@ final class AnswerPiecesTest {
             assertThat(counting.metric().usedDirectMemory()).isEqualTo(12L * AnswerPieces.Pool.PIECE_BYTES);
             pieces.forEach(ByteBuf::release);
             assertThat(counting.metric().usedDirectMemory()).isZero();
+        }
+    }
+
+    @Test
+    void answers_that_are_being_read_share_a_limit() {
+        int whole = AnswerPieces.Pool.PIECE_BYTES;
+        AnswerPieces.Pool small = new AnswerPieces.Pool(2L * whole);
+        AnswerPieces first = new AnswerPieces(allocator, small);
+        AnswerPieces second = new AnswerPieces(allocator, small);
+        byte[] row = new byte[whole - 100];
+        for (int round = 0; round < 2; round++) {
+            for (int i = 0; i < 3; i++) {
+                first.room(row.length).put(row);
+            }
+            second.room(row.length).put(row);
+            assertThatThrownBy(() -> second.room(row.length)).isInstanceOf(OutOfMemoryError.class);
+            first.finish(RangeResponse.getDefaultInstance()).release();
+            second.room(row.length).put(row);
+            second.clear();
         }
     }
 

@@ -12,6 +12,8 @@ import io.garboard.core.task.Worker;
 import io.garboard.spi.storage.StorageException;
 import io.garboard.spi.storage.StorageException.Kind;
 import java.util.concurrent.RejectedExecutionException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Reads for callers: what is short at once, what is long on threads of its own, where callers take turns. The queue to
@@ -27,6 +29,8 @@ final class ReadThreads implements AutoCloseable {
 
     /** On its way to a thread: exactly one of the two is done. */
     private record Waiting(Runnable run, ResponseCallback<?> callback) {}
+
+    private static final Logger LOG = LoggerFactory.getLogger(ReadThreads.class);
 
     private static final int QUEUED_MAX = 16_384;
     private static final int QUEUED_MAX_OF_ONE = 1_024;
@@ -103,6 +107,10 @@ final class ReadThreads implements AutoCloseable {
             }
         } catch (StorageException e) {
             failed(e, callback);
+        } catch (OutOfMemoryError e) {
+            // The answer's buffer, outside the heap. A read changes nothing, and failing it frees that memory.
+            LOG.warn("refused a read: {}; page the list, or raise the memory limit", e.getMessage());
+            callback.fail(EtcdError.ANSWER_TOO_LARGE);
         } finally {
             Runnable giveBack = budget.end();
             if (giveBack != null) {

@@ -1,6 +1,5 @@
 package io.garboard.server.config;
 
-import com.sun.management.HotSpotDiagnosticMXBean;
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.garboard.proxy.ConnectionLimits;
 import io.garboard.server.flags.FlagValues;
@@ -29,7 +28,7 @@ final class ConnectionFlags {
         if (all < 0 || one < 0) {
             throw new ConfigException("--max-buffer-bytes and --max-connection-buffer-bytes must not be negative");
         }
-        long allBytes = all == 0 ? directMemoryBytes() / DIRECT_MEMORY_PARTS : all;
+        long allBytes = all == 0 ? ConnectionLimits.directMemoryBytes() / DIRECT_MEMORY_PARTS : all;
         long oneBytes = one == 0 ? Math.min(DEFAULT_CONNECTION_BYTES, allBytes / 4) : one;
         if (oneBytes > allBytes) {
             throw new ConfigException("--max-connection-buffer-bytes (" + oneBytes
@@ -50,14 +49,5 @@ final class ConnectionFlags {
             return (int) Math.max(CONNECTIONS_MIN, Math.min(CONNECTIONS_MAX, left));
         }
         return CONNECTIONS_MAX;
-    }
-
-    /** The JVM takes the heap's limit where it is given none. */
-    private static long directMemoryBytes() {
-        HotSpotDiagnosticMXBean jvm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
-        long given = jvm == null
-                ? 0
-                : Long.parseLong(jvm.getVMOption("MaxDirectMemorySize").getValue());
-        return given > 0 ? given : Runtime.getRuntime().maxMemory();
     }
 }

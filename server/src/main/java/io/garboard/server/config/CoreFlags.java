@@ -18,6 +18,7 @@ import io.garboard.core.storage.Tables;
 import io.garboard.core.task.HeapShare;
 import io.garboard.core.wal.WalIdentity;
 import io.garboard.core.watch.WatchConfig;
+import io.garboard.proxy.ConnectionLimits;
 import io.garboard.proxy.RequestLimits;
 import io.garboard.server.config.FeatureGates.Gate;
 import io.garboard.server.flags.FlagException;
@@ -37,7 +38,10 @@ import java.util.regex.Pattern;
  */
 public final class CoreFlags {
 
-    private static final int READ_THREADS = Math.max(2, Runtime.getRuntime().availableProcessors());
+    /** With little memory, lists that are read at the same time would be refused, so they take turns. */
+    private static final int READ_THREADS = ConnectionLimits.directMemoryBytes() < 128L << 20
+            ? 1
+            : Math.max(2, Runtime.getRuntime().availableProcessors());
     /** Beside the key index, which is most of what is in the heap, and rows on their way to the engine. */
     private static final long ANSWER_BYTES = Runtime.getRuntime().maxMemory() / 4;
 

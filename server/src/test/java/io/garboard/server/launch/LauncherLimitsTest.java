@@ -21,7 +21,7 @@ class LauncherLimitsTest {
             4:memory:/pod/a       | memory/pod/a/memory.limit_in_bytes | 524288000         | -Xmx200m
             4:memory:/not/mounted | memory/memory.limit_in_bytes     | 524288000           | -Xmx200m
             4:memory:/            | memory/memory.limit_in_bytes     | 9223372036854771712 | -Xmx3072m
-            0::/                  | memory.max                       | 201326592           | -Xmx64m -XX:MaxDirectMemorySize=40m
+            0::/                  | memory.max                       | 201326592           | -Xmx56m -XX:MaxDirectMemorySize=60m
             0::/                  | memory.max                       | 134217728           | limit is 128 MiB, and a server needs at least 192 MiB
             0::/pod/a             | pod/cpu.max                      | 400000 100000       | ParallelGCThreads=2
             3:cpu,cpuacct:/       | cpu/cpu.cfs_quota_us             | 50000               | UseSerialGC
