@@ -46,7 +46,7 @@ final class SimulatedPeers implements PeerNetwork {
     private void shakeHands() {
         life.after(500 * MILLI + member.random.nextLong(1000 * MILLI), "handshake", () -> {
             for (long memberId : simulation.memberIds()) {
-                PeerHandler theirs = reachedHandler(memberId);
+                PeerHandler theirs = memberId == member.id ? null : reachedHandler(memberId);
                 PeerHandler mine = handler;
                 if (mine == null) {
                     return;
