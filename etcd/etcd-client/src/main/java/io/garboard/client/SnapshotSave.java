@@ -1,10 +1,10 @@
 package io.garboard.client;
 
+import io.garboard.core.wal.BulkFile;
 import io.garboard.etcd.rpc.MaintenanceGrpc;
 import io.garboard.etcd.rpc.SnapshotResponse;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -34,13 +34,14 @@ public final class SnapshotSave {
         Files.createFile(part, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
         boolean done = false;
         try {
-            try (FileChannel channel = FileChannel.open(part, StandardOpenOption.WRITE)) {
-                OutputStream out = Channels.newOutputStream(channel);
+            try (OutputStream out = BulkFile.newOutputStream(part)) {
                 member.call(MaintenanceGrpc.getSnapshotMethod().getFullMethodName(), encoded -> {
                     SnapshotResponse piece = SnapshotResponse.parseFrom(encoded);
                     piece.getBlob().writeTo(out);
                     leftBytes.accept(piece.getRemainingBytes());
                 });
+            }
+            try (FileChannel channel = FileChannel.open(part, StandardOpenOption.WRITE)) {
                 channel.force(true);
             }
             Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);

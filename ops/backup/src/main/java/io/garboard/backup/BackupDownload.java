@@ -3,10 +3,12 @@ package io.garboard.backup;
 import com.google.protobuf.ByteString;
 import io.garboard.core.backup.Restore;
 import io.garboard.core.backup.SavedState;
+import io.garboard.core.wal.BulkFile;
 import io.garboard.spi.backup.BackupStore;
 import io.garboard.spi.backup.BackupStore.StoredFile;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -108,8 +110,9 @@ final class BackupDownload implements AutoCloseable {
         Path local = work.resolve(file.name());
         try {
             try (InputStream stored = store.open(file.name());
-                    InputStream in = new GZIPInputStream(stored, 1 << 16)) {
-                Files.copy(in, local);
+                    InputStream in = new GZIPInputStream(stored, 1 << 16);
+                    OutputStream out = BulkFile.newOutputStream(Files.createFile(local))) {
+                in.transferTo(out);
             }
             ByteString sha256 = trailer(local);
             return new Fetched(SavedState.open(local, false), sha256);

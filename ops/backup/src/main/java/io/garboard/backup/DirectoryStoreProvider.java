@@ -1,5 +1,6 @@
 package io.garboard.backup;
 
+import io.garboard.core.wal.BulkFile;
 import io.garboard.spi.backup.BackupStore;
 import io.garboard.spi.backup.BackupStoreProvider;
 import io.garboard.spi.storage.StorageFiles;
@@ -133,7 +134,7 @@ public final class DirectoryStoreProvider implements BackupStoreProvider {
             // Of a name of its own, readable by the owner alone: a member that does not know yet that it leads no more
             // may be at it too.
             this.part = Files.createTempFile(target.resolveSibling("."), target.getFileName() + ".", UNFINISHED);
-            this.out = Files.newOutputStream(part);
+            this.out = BulkFile.newOutputStream(part);
         }
 
         @Override

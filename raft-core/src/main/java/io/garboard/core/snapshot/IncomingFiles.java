@@ -1,6 +1,7 @@
 package io.garboard.core.snapshot;
 
 import io.garboard.core.peer.SnapshotHeader;
+import io.garboard.core.wal.BulkFile;
 import io.garboard.core.wal.Disk;
 import io.garboard.core.wal.DiskFile;
 import java.io.IOException;
@@ -122,7 +123,7 @@ final class IncomingFiles {
 
     /**
      * The bytes of a snapshot that is coming in: written to a file and checked block by block. After a break, also of the
-     * process, it goes on after the last whole block. Nothing is forced: what a crash tears is found when the file is read
+     * process, it goes on after the last whole block. The tail is not fsynced: what a crash tears is found when the file is read
      * again. Used by one thread at a time.
      */
     static final class IncomingFile {
@@ -177,7 +178,7 @@ final class IncomingFiles {
             Path directory = path.getParent();
             boolean exists =
                     directory != null && name != null && disk.list(directory).contains(name.toString());
-            DiskFile opened = exists ? disk.open(path) : disk.create(path);
+            DiskFile opened = new BulkFile(exists ? disk.open(path) : disk.create(path));
             file = opened;
             if (!known && exists) {
                 readAgain(opened);

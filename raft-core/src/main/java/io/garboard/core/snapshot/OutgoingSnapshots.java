@@ -11,6 +11,7 @@ import io.garboard.core.snapshot.SnapshotWriter.AbortedException;
 import io.garboard.core.storage.BufferedStorage;
 import io.garboard.core.storage.EngineView;
 import io.garboard.core.task.Worker;
+import io.garboard.core.wal.BulkFile;
 import io.garboard.core.wal.Disk;
 import io.garboard.core.wal.DiskFile;
 import io.garboard.spi.storage.StorageException;
@@ -202,7 +203,7 @@ public final class OutgoingSnapshots implements SnapshotSender {
         Path path = directory.resolve(PREFIX + Long.toHexString(metadata.fileId()) + SUFFIX);
         LOG.info("writing a snapshot: index={} term={}", metadata.index(), metadata.term());
         boolean written = false;
-        try (DiskFile file = disk.create(path)) {
+        try (DiskFile file = new BulkFile(disk.create(path))) {
             SnapshotWriter writer = new SnapshotWriter(file, metadata);
             writer.copy(view, () -> stopping);
             writer.finish();

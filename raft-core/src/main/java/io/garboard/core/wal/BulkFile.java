@@ -1,0 +1,90 @@
+package io.garboard.core.wal;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/**
+ * A large file that may share a disk with the WAL, fsynced every few megabytes. Otherwise the kernel collects gigabytes of dirty
+ * pages, and the WAL's fsyncs queue behind their writeback. This makes no promise of durability: call {@link #force} for that.
+ */
+public final class BulkFile implements DiskFile {
+
+    static final int FSYNC_BYTES = 4 << 20;
+
+    private final DiskFile file;
+    private long dirtyBytes;
+
+    public BulkFile(DiskFile file) {
+        this.file = file;
+    }
+
+    /** Writes to an empty file, which the caller has created with its permissions. The stream is not buffered. */
+    public static OutputStream newOutputStream(Path path) throws IOException {
+        // A mounted bucket uploads the whole file at each fsync.
+        return isOnFuse(path) ? Files.newOutputStream(path) : new BulkFile(new FileDisk().open(path)).asStream();
+    }
+
+    private static boolean isOnFuse(Path path) {
+        try {
+            return Files.getFileStore(path).type().startsWith("fuse");
+        } catch (IOException e) {
+            // In a chroot the mount may not be listed.
+            return false;
+        }
+    }
+
+    OutputStream asStream() {
+        return new OutputStream() {
+            private long position;
+
+            @Override
+            public void write(int value) throws IOException {
+                write(new byte[] {(byte) value});
+            }
+
+            @Override
+            public void write(byte[] bytes, int offset, int length) throws IOException {
+                BulkFile.this.write(ByteBuffer.wrap(bytes, offset, length), position);
+                position += length;
+            }
+
+            @Override
+            public void close() throws IOException {
+                BulkFile.this.close();
+            }
+        };
+    }
+
+    @Override
+    public void write(ByteBuffer source, long position) throws IOException {
+        dirtyBytes += source.remaining();
+        file.write(source, position);
+        if (dirtyBytes >= FSYNC_BYTES) {
+            force();
+        }
+    }
+
+    @Override
+    public void force() throws IOException {
+        file.force();
+        dirtyBytes = 0;
+    }
+
+    @Override
+    public long size() throws IOException {
+        return file.size();
+    }
+
+    @Override
+    public int read(ByteBuffer target, long position) throws IOException {
+        return file.read(target, position);
+    }
+
+    @Override
+    public void close() throws IOException {
+        file.close();
+    }
+}
