@@ -12,48 +12,32 @@ import java.util.List;
 import org.HdrHistogram.Histogram;
 
 /**
- * A thousand watchers on one prefix, and writers that may get only so far ahead of them. An operation is one delivered event;
- * its latency counts from the put.
- *
- * @param writers puts in flight by default
- * @param backlog how many puts may be undelivered, if that is more than those in flight
- * @param tinyValues whether values are one byte, whatever the session says
+ * A thousand watchers on one prefix, each on its own stream. An operation is one delivered event; its latency counts from the
+ * put.
  */
-record WatchFanoutWorkload(String name, String summary, int streams, int writers, int backlog, boolean tinyValues)
-        implements Workload {
+final class WatchFanoutWorkload implements Workload {
 
     private static final int WATCHERS = 1_000;
     private static final int CONNECTIONS = 10;
 
-    static WatchFanoutWorkload streamEach() {
-        return new WatchFanoutWorkload(
-                "watch-fanout",
-                "1,000 watchers on one prefix hear of puts; an operation is a delivered event",
-                WATCHERS,
-                1,
-                0,
-                false);
+    @Override
+    public String name() {
+        return "watch-fanout";
     }
 
-    /** As under etcd's Go client, which shares streams and buffers events: what counts is how many fit into a response. */
-    static WatchFanoutWorkload sharedStreams() {
-        return new WatchFanoutWorkload(
-                "watch-shared",
-                "the same on eight streams, with values of one byte, up to 50 puts behind",
-                8,
-                8,
-                50,
-                true);
+    @Override
+    public String summary() {
+        return "1,000 watchers on one prefix hear of puts; an operation is a delivered event";
     }
 
     @Override
     public List<Integer> defaultInFlight() {
-        return List.of(writers);
+        return List.of(1);
     }
 
     @Override
     public List<Figures> run(Session session) throws IOException {
-        try (Fanout fanout = new Fanout(session, this)) {
+        try (Fanout fanout = new Fanout(session)) {
             fanout.putFor(session.warmUpNanos());
             Measurement measurement = Measurement.start(session);
             return List.of(measurement.end("", fanout.putFor(session.durationNanos()), 0));
@@ -65,7 +49,6 @@ record WatchFanoutWorkload(String name, String summary, int streams, int writers
         private static final int KEYS = 1000;
 
         private final byte[] value;
-        private final int puts;
         private final int watchers;
         private final GrpcClient client;
         private final Histogram latencies = Latencies.histogram();
@@ -77,24 +60,15 @@ record WatchFanoutWorkload(String name, String summary, int streams, int writers
         private long sent;
         private long acknowledged;
 
-        Fanout(Session session, WatchFanoutWorkload shape) throws IOException {
-            value = Keys.value(session.seed(), shape.tinyValues ? 1 : session.valueSizeBytes())
-                    .toByteArray();
-            puts = session.inFlight();
-            putNanos = new long[Math.max(puts, shape.backlog)];
+        Fanout(Session session) throws IOException {
+            value = Keys.value(session.seed(), session.valueSizeBytes()).toByteArray();
+            putNanos = new long[session.inFlight()];
             watchers = session.scaled(WATCHERS);
-            int streams = Math.min(watchers, shape.streams);
-            int connections = Math.min(CONNECTIONS, streams);
+            int connections = Math.min(CONNECTIONS, watchers);
             client = session.client(connections, this);
             byte[] create = Watchers.create(Keys.ALL_FROM, Keys.ALL_TO, 0);
-            int[] ids = new int[streams];
             for (int i = 0; i < watchers; i++) {
-                int stream = i % streams;
-                if (i < streams) {
-                    ids[stream] = client.stream(stream % connections, RpcMethod.WATCH, stream, create);
-                } else {
-                    client.send(stream % connections, ids[stream], create);
-                }
+                client.stream(i % connections, RpcMethod.WATCH, i, create);
             }
             Waiting.until(client, () -> created == watchers, "watchers to be created");
         }
@@ -118,7 +92,7 @@ record WatchFanoutWorkload(String name, String summary, int streams, int writers
         }
 
         private boolean mayPut() {
-            return sent - acknowledged < puts && sent - events / watchers < putNanos.length;
+            return sent - acknowledged < putNanos.length && sent - events / watchers < putNanos.length;
         }
 
         @Override
