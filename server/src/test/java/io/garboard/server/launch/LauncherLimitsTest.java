@@ -9,6 +9,7 @@ import java.util.Map;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The launcher as a package has it, on a made-up cgroup tree, with a java that prints its options. */
 class LauncherLimitsTest {
@@ -29,6 +30,19 @@ class LauncherLimitsTest {
             """)
     void limitsDecideTheOptions(String cgroup, String file, String limit, String option, @TempDir Path root)
             throws Exception {
+        assertThat(launch(root, cgroup, file, limit, "")).contains(option);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"Serial", "Parallel", "Z", "Shenandoah"})
+    void theUsersCollectorReplacesG1AndItsSizes(String collector, @TempDir Path root) throws Exception {
+        String option = "-XX:+Use" + collector + "GC";
+        assertThat(launch(root, "0::/", "memory.max", "max", option))
+                .contains(option)
+                .doesNotContain("G1", "MaxNewSize");
+    }
+
+    private static String launch(Path root, String cgroup, String file, String limit, String options) throws Exception {
         String launcher = Files.readString(Path.of("../bin/garboard"))
                 .replace("/proc/", root + "/proc/")
                 .replace("/sys/fs/", root + "/")
@@ -59,7 +73,7 @@ class LauncherLimitsTest {
         }
         ProcessBuilder start = new ProcessBuilder("sh", root + "/bin/garboard", "server").redirectErrorStream(true);
         start.environment().remove("GARBOARD_JAVA_HOME");
-        assertThat(new String(start.start().getInputStream().readAllBytes(), UTF_8))
-                .contains(option);
+        start.environment().put("GARBOARD_JAVA_OPTS", options);
+        return new String(start.start().getInputStream().readAllBytes(), UTF_8);
     }
 }
