@@ -48,6 +48,20 @@ final class Invariants {
         }
     }
 
+    /**
+     * A later leader may overwrite what was acknowledged to an earlier one. The WAL can make that truncation durable before the
+     * later term, which is safe: entries that an elected leader lacks were not committed in any term before its own.
+     */
+    void received(Message message) {
+        if (message instanceof Message.AppendRequest append && !append.entries().isEmpty()) {
+            acknowledged.computeIfPresent(
+                    append.to(),
+                    (id, said) -> said.term < append.term()
+                            ? new Position(Math.min(said.index, append.previousIndex()), said.term)
+                            : said);
+        }
+    }
+
     private void voted(long memberId, long term, long candidate) {
         Long other = votes.putIfAbsent(new Ballot(memberId, term), candidate);
         if (other != null && other != candidate) {

@@ -49,6 +49,7 @@ final class MemberLife implements SimulatedThreads.Planner {
     private boolean raftPlanned;
     private boolean applyPlanned;
     private long raftBusyUntilNanos;
+    long fsyncEndsNanos;
     private long raftTurn;
     private long applyTurn;
 
@@ -202,7 +203,8 @@ final class MemberLife implements SimulatedThreads.Planner {
             return;
         }
         if (what.equals("wal-fsync")) {
-            plan(simulation.schedule.nowNanos() + member.disk.drawForceNanos(), what, () -> {
+            fsyncEndsNanos = simulation.schedule.nowNanos() + member.disk.drawForceNanos();
+            plan(fsyncEndsNanos, what, () -> {
                 task.run();
                 // That time has passed, and not on the raft loop.
                 member.disk.takeSpentNanos();

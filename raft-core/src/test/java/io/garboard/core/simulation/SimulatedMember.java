@@ -18,6 +18,8 @@ final class SimulatedMember {
     long pausedUntilNanos;
     /** Whether its machine is not started again. */
     boolean off;
+    /** What every member had applied when this one lost its disk; 0 if it has not. */
+    long wipedAtIndex;
     /** Whether it was told that it must not take part any more. */
     boolean removed;
     /** Whether its disk has ever changed by itself. */

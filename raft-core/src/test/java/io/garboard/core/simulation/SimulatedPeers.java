@@ -100,8 +100,16 @@ final class SimulatedPeers implements PeerNetwork {
         if (mine == null || theirs == null) {
             return mine != null && mine.hasHistory();
         }
-        return (mine.hasHistory() || !theirs.isStarted(member.id))
-                && (theirs.hasHistory() || !mine.isStarted(memberId));
+        return (mine.hasHistory() || !(theirs.isStarted(member.id) || other.mayHaveForgotten(member)))
+                && (theirs.hasHistory() || !(mine.isStarted(memberId) || mayHaveForgotten(other.member)));
+    }
+
+    /**
+     * A crash can set a member back to before it applied a peer's first start. It cannot tell then that the peer lost its disk.
+     * That limit is documented, so the two are kept apart until it has caught up.
+     */
+    private boolean mayHaveForgotten(SimulatedMember wiped) {
+        return life.node().node().appliedIndex() < wiped.wipedAtIndex;
     }
 
     /** Nothing listens there: the line tells, sooner or later. */

@@ -8,6 +8,7 @@ import io.garboard.core.membership.ClusterMember;
 import io.garboard.core.raft.LeadershipMove;
 import io.garboard.core.raft.Message;
 import io.garboard.core.wal.WalCorruptException;
+import io.garboard.core.wal.WriteAheadLog;
 import io.garboard.etcd.rpc.Member;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.wire.PutResponse;
@@ -152,6 +153,7 @@ final class Simulation {
         SimulatedMember to = members.get(message.to());
         if (to != null && to.life != null) {
             trace.add(message.to(), "gets", message);
+            invariants.received(message);
             to.life.receive(message);
         }
     }
@@ -185,7 +187,10 @@ final class Simulation {
         runUntil(setting.nanos());
         liveWithALastingFault();
         endFaults();
-        awaitQuiet();
+        if (!awaitQuiet()) {
+            history.check();
+            return;
+        }
         checkAll();
         members.values().stream()
                 .map(member -> member.life)
@@ -202,6 +207,10 @@ final class Simulation {
     private void goOnWithOne() {
         SimulatedMember survivor = member(leader(random));
         if (survivor.life == null || !survivor.life.node().node().leadership().isLeader()) {
+            return;
+        }
+        if (survivor.life.node().log().lastIndex() < truth.lastCommitted()) {
+            // The followers committed without it. As any survivor that is behind, it would lose those writes.
             return;
         }
         trace.add(survivor.id, "FAULT", "is all that is left");
@@ -255,13 +264,19 @@ final class Simulation {
         if (setting.lastingFault()) {
             faulty = false;
             faults.end();
-            runUntil(() -> isWhole() && operator.isSettled(), SETTLED_WITHIN);
-            long voters = voters().size();
+            boolean settled = runUntil(() -> isWhole() && operator.isSettled() && !hasSlowFsync(), SETTLED_WITHIN);
             // Without pre-votes, whoever is not heard disturbs every election.
-            if (isWhole() && operator.isSettled() && voters >= 3 && memberSettings.preVote()) {
+            if (settled && voters().size() >= 3 && memberSettings.preVote()) {
                 LastingFault.live(this, random.split());
             }
         }
+    }
+
+    /** One that began under an earlier fault. */
+    private boolean hasSlowFsync() {
+        return members.values().stream()
+                .anyMatch(member ->
+                        member.life != null && member.life.fsyncEndsNanos > schedule.nowNanos() + SECOND / 10);
     }
 
     private void endFaults() {
@@ -278,7 +293,8 @@ final class Simulation {
         faults.end();
     }
 
-    private void awaitQuiet() {
+    /** Returns false if the faults have cost the quorum for good. */
+    private boolean awaitQuiet() {
         long deadline = schedule.nowNanos() + QUIET_WITHIN;
         String missing = "";
         while (schedule.nowNanos() < deadline) {
@@ -286,10 +302,28 @@ final class Simulation {
             members.values().forEach(this::start);
             missing = missing();
             if (missing.isEmpty()) {
-                return;
+                return true;
             }
         }
-        throw new Violation("no rest: " + missing);
+        require(hasLostTheOnlyCopy(), "no rest: " + missing);
+        return false;
+    }
+
+    /**
+     * One of two voters has lost entries that the other never stored. It cannot tell that they were not committed, so it does
+     * not vote for the other.
+     */
+    private boolean hasLostTheOnlyCopy() {
+        List<WriteAheadLog> logs = voters().stream()
+                .map(this::lifeOf)
+                .filter(Objects::nonNull)
+                .map(life -> life.node().log())
+                .toList();
+        return voters().size() == 2
+                && logs.size() == 2
+                && logs.stream().anyMatch(damaged -> logs.stream()
+                        .allMatch(log ->
+                                log.lastIndex() < damaged.hardState().missing().index()));
     }
 
     /** What is not as it must be in the end; nothing if all is. */
@@ -427,6 +461,11 @@ final class Simulation {
     }
 
     void diskLost(SimulatedMember member) {
+        member.wipedAtIndex = members.values().stream()
+                .filter(other -> other.life != null)
+                .mapToLong(other -> other.life.node().node().appliedIndex())
+                .min()
+                .orElse(0);
         died(member, true, "starts anew");
         member.wipe();
         invariants.forgotten(member.id);
