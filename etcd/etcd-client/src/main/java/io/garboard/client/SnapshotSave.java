@@ -1,10 +1,10 @@
 package io.garboard.client;
 
-import io.garboard.core.wal.BulkFile;
 import io.garboard.etcd.rpc.MaintenanceGrpc;
 import io.garboard.etcd.rpc.SnapshotResponse;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -16,6 +16,9 @@ import java.util.function.LongConsumer;
 
 /** Saves a member's state into a file, which has its name once it is whole and on disk. */
 public final class SnapshotSave {
+
+    /** A member's WAL may share the disk, and its fsyncs would queue behind gigabytes of writeback. */
+    private static final long FSYNC_BYTES = 4 << 20;
 
     private SnapshotSave() {}
 
@@ -34,14 +37,18 @@ public final class SnapshotSave {
         Files.createFile(part, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
         boolean done = false;
         try {
-            try (OutputStream out = BulkFile.newOutputStream(part)) {
+            try (FileChannel channel = FileChannel.open(part, StandardOpenOption.WRITE)) {
+                OutputStream out = Channels.newOutputStream(channel);
+                long step = fsyncStep(part);
                 member.call(MaintenanceGrpc.getSnapshotMethod().getFullMethodName(), encoded -> {
                     SnapshotResponse piece = SnapshotResponse.parseFrom(encoded);
+                    long before = channel.position();
                     piece.getBlob().writeTo(out);
+                    if (channel.position() / step > before / step) {
+                        channel.force(false);
+                    }
                     leftBytes.accept(piece.getRemainingBytes());
                 });
-            }
-            try (FileChannel channel = FileChannel.open(part, StandardOpenOption.WRITE)) {
                 channel.force(true);
             }
             Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
@@ -51,6 +58,16 @@ public final class SnapshotSave {
             if (!done) {
                 Files.deleteIfExists(part);
             }
+        }
+    }
+
+    /** A bucket mounted through FUSE uploads the whole file at each fsync. */
+    private static long fsyncStep(Path file) {
+        try {
+            return Files.getFileStore(file).type().startsWith("fuse") ? Long.MAX_VALUE : FSYNC_BYTES;
+        } catch (IOException e) {
+            // In a chroot the mount may not be listed.
+            return FSYNC_BYTES;
         }
     }
 

@@ -18,7 +18,6 @@ import io.garboard.core.mvcc.AnswerBuffer;
 import io.garboard.core.mvcc.KeyValueRow;
 import io.garboard.core.mvcc.Revision;
 import io.garboard.core.mvcc.RowDecryptor;
-import io.garboard.core.wal.BulkFile;
 import io.garboard.encryption.member.RestoredEncryption;
 
 /**
@@ -89,8 +88,7 @@ class ModuleArrowsTest {
                             SERVER,
                             "com.linecorp.armeria..")
                     .or(resideInAPackage(CORE)
-                            .and(resideOutsideOfPackages("io.garboard.core.service..", "io.garboard.core.error.."))
-                            .and(not(belongToAnyOf(BulkFile.class)))));
+                            .and(resideOutsideOfPackages("io.garboard.core.service..", "io.garboard.core.error.."))));
 
     @ArchTest
     static final ArchRule onlyProxyMigrationAndServerUseTheClient = noClasses()
