@@ -14,6 +14,7 @@ final class History {
 
     private final Truth truth;
     private final Map<String, List<Operation>> groups = new TreeMap<>();
+    private final Set<String> values = new HashSet<>();
     /** The highest revision that any client has been told of with a linearizable answer. */
     private long floor = 1;
 
@@ -33,6 +34,9 @@ final class History {
     }
 
     void begin(Operation operation) {
+        require(
+                operation.value.isEmpty() || values.add(operation.value),
+                () -> "the checks need unique values, and a client repeats one: " + operation);
         groups.computeIfAbsent(operation.group, group -> new ArrayList<>()).add(operation);
     }
 
@@ -104,9 +108,9 @@ final class History {
     }
 
     private void checkWrittenOnce(String key) {
-        Set<String> values = new HashSet<>();
+        Set<String> applied = new HashSet<>();
         for (Truth.Change change : truth.changesOf(key).values()) {
-            require(change.value() == null || values.add(change.value()), () -> "applied twice: " + change);
+            require(change.value() == null || applied.add(change.value()), () -> "applied twice: " + change);
         }
     }
 

@@ -85,7 +85,8 @@ final class KvClient {
                 kind,
                 group,
                 kind == Kind.SWAP ? group + "/a" : key,
-                puts ? "c" + number + "-" + operations++ + padding() : "",
+                // The colon keeps padding that starts with a digit out of the number.
+                puts ? number + "-" + operations++ + ":" + padding() : "",
                 kind == Kind.SWAP ? seen.getOrDefault(group + "/a", 0L) : 0,
                 simulation.schedule.nowNanos());
         simulation.history.begin(operation);
