@@ -206,11 +206,11 @@ final class Simulation {
      */
     private void goOnWithOne() {
         SimulatedMember survivor = member(leader(random));
+        // Followers commit without the leader's fsync, and a survivor that is behind loses those writes.
+        runUntil(
+                () -> survivor.life == null || survivor.life.node().log().lastIndex() >= truth.lastCommitted(),
+                QUIET_WITHIN);
         if (survivor.life == null || !survivor.life.node().node().leadership().isLeader()) {
-            return;
-        }
-        if (survivor.life.node().log().lastIndex() < truth.lastCommitted()) {
-            // The followers committed without it. As any survivor that is behind, it would lose those writes.
             return;
         }
         trace.add(survivor.id, "FAULT", "is all that is left");
