@@ -34,7 +34,8 @@ public final class MembershipChanges {
             case ADD_LEARNER -> addLearner(change, known, cluster);
             case PROMOTE ->
                 known == null ? EtcdError.MEMBER_NOT_FOUND : known.learner() ? null : EtcdError.MEMBER_NOT_LEARNER;
-            case REMOVE, ISOLATE -> known == null ? EtcdError.MEMBER_NOT_FOUND : null;
+            case REMOVE -> known == null ? EtcdError.MEMBER_NOT_FOUND : remove(known, cluster);
+            case ISOLATE -> known == null ? EtcdError.MEMBER_NOT_FOUND : null;
             case UPDATE ->
                 known == null ? EtcdError.MEMBER_NOT_FOUND : taken(change, cluster) ? EtcdError.PEER_URL_EXISTS : null;
             case UNRECOGNIZED ->
@@ -61,6 +62,15 @@ public final class MembershipChanges {
         long learners =
                 cluster.members().stream().filter(ClusterMember::learner).count();
         return learners + 1 > change.getMaxLearners() ? EtcdError.TOO_MANY_LEARNERS : null;
+    }
+
+    /**
+     * Concurrent removals can each pass the strict check and leave no voter. This rule needs no {@link CommandFormat}: it
+     * differs from earlier releases only where they end the cluster.
+     */
+    private static @Nullable EtcdError remove(ClusterMember member, ClusterMembership cluster) {
+        boolean lastVoter = !member.learner() && cluster.voters().size() == 1;
+        return lastVoter ? EtcdError.NOT_ENOUGH_STARTED_MEMBERS : null;
     }
 
     /** Whether another member has one of these addresses. */

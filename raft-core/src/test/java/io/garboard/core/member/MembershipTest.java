@@ -129,6 +129,19 @@ class MembershipTest {
     }
 
     @Test
+    void theLastVoterStaysEvenWithoutTheStrictCheck() throws Exception {
+        try (TestCluster cluster = TestCluster.of(1, directory, settings -> settings.withRules(false, 1))) {
+            TestMember voter = cluster.leader();
+            assertThat(removeFails(voter, voter.id)).isEqualTo(EtcdError.NOT_ENOUGH_STARTED_MEMBERS);
+            TestMember learner = cluster.join("m2", true);
+            TestCluster.awaitServing(learner);
+            assertThat(removeFails(voter, voter.id)).isEqualTo(EtcdError.NOT_ENOUGH_STARTED_MEMBERS);
+            assertThat(remove(voter, learner.id)).extracting(Member::getID).containsExactly(voter.id);
+            assertThat(voter.put("a", "1")).isPositive();
+        }
+    }
+
+    @Test
     void aMemberIsAddedToAClusterOfOne() throws Exception {
         try (TestCluster cluster = TestCluster.of(1, directory)) {
             cluster.member(1).put("a", "1");
