@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.function.Consumer;
 
 /**
  * A cluster of real processes under load, and one fault after the other. The seed decides the faults and what clients ask;
@@ -20,9 +21,9 @@ final class ChaosRun implements AutoCloseable {
     private final ClusterProcesses cluster;
     private final ClusterUnderLoad load;
 
-    ChaosRun(long seed, List<ServerKind> kinds, String... flags) throws IOException {
+    ChaosRun(long seed, List<ServerKind> kinds, Consumer<ServerProcess> beforeStart) throws IOException {
         random = new SplittableRandom(seed);
-        cluster = ClusterProcesses.launch(links, kinds, flags);
+        cluster = ClusterProcesses.launch(links, kinds, beforeStart);
         load = new ClusterUnderLoad(cluster, random.split());
     }
 

@@ -50,7 +50,7 @@ class ChaosTest {
 
     private static void run(long seed, List<ServerKind> kinds) throws Exception {
         List<List<Fault>> plan = plan(new Random(seed), kinds.size());
-        try (ChaosRun run = new ChaosRun(seed, kinds)) {
+        try (ChaosRun run = new ChaosRun(seed, kinds, member -> {})) {
             run.run(plan);
             System.out.println("seed " + seed + ": " + run.summary());
         } catch (AssertionError e) {
