@@ -56,13 +56,15 @@ class LeadershipMoveTest {
         try (PeerLinks links = new PeerLinks();
                 ClusterProcesses cluster = ClusterProcesses.launch(links, Clusters.mixed(3), encryption())) {
             enableAuth(cluster);
-            for (int round = 0; round < ROUNDS_MAX && !hasMoved(cluster, "broken_link"); round++) {
+            // At least once: a member that connects late at startup can cause the same move.
+            int round = 0;
+            do {
                 ServerProcess leader = leader(cluster);
                 ServerProcess cut = cluster.member(leader == cluster.member(1) ? 2 : 1);
                 links.stall(leader.name(), cut.name());
                 putSecret(cut);
                 links.healAll();
-            }
+            } while (++round < ROUNDS_MAX && !hasMoved(cluster, "broken_link"));
             assertMovedWithTheSecret(cluster, "broken_link");
         }
     }
