@@ -10,6 +10,7 @@ import io.garboard.conformance.harness.Etcdctl;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
 import io.garboard.conformance.harness.Tool;
+import io.garboard.core.service.Takeover;
 import io.garboard.etcd.mvcc.Event;
 import io.garboard.etcd.rpc.AlarmRequest;
 import io.garboard.etcd.rpc.AlarmRequest.AlarmAction;
@@ -122,12 +123,31 @@ class MigrationTest {
             assertThat(clients.awaitEnd()).isEmpty();
             try (EtcdClient next = to.connect()) {
                 long last = revision(old);
-                // The first thing that is written there alone.
-                assertThat(revision(next)).isEqualTo(last + 1);
+                assertOnlyTakeoverAndExpiriesAfter(last, next);
                 if (ttlSeconds > 100) {
+                    assertThat(revision(next)).isEqualTo(last + 1);
                     assertThat(leases(next)).isEqualTo(leases(old));
                 }
                 compare(old, next, last, clients);
+            }
+        }
+    }
+
+    /** Short leases start to expire in the target as soon as it has taken over. */
+    private static void assertOnlyTakeoverAndExpiriesAfter(long last, EtcdClient next) {
+        RangeRequest marker = RangeRequest.newBuilder().setKey(Takeover.KEY).build();
+        assertThat(next.kv().range(marker).getKvs(0).getModRevision()).isEqualTo(last + 1);
+        long now = revision(next);
+        if (now > last + 1) {
+            for (Event event : events(next, last + 2, now)) {
+                RangeRequest before = RangeRequest.newBuilder()
+                        .setKey(event.getKv().getKey())
+                        .setRevision(last)
+                        .build();
+                assertThat(event.getType()).as("%s", event).isEqualTo(Event.EventType.DELETE);
+                assertThat(next.kv().range(before).getKvs(0).getLease())
+                        .as("%s", event)
+                        .isNotZero();
             }
         }
     }
