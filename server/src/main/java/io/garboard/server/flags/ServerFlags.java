@@ -269,7 +269,7 @@ public final class ServerFlags {
                 "quota-backend-bytes",
                 INT,
                 "0",
-                "Backend size that raises the NOSPACE alarm and stops writes; 0 means 2 GiB, negative no quota.");
+                "Size of the stored rows that raises the NOSPACE alarm; 0 means 2 GiB, negative no quota.");
         flag(
                 "quota-reserve-percent",
                 UINT,
