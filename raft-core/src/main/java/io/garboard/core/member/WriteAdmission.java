@@ -2,11 +2,13 @@ package io.garboard.core.member;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import io.garboard.core.auth.Authorization;
 import io.garboard.core.command.Command;
 import io.garboard.core.command.QuotaAlarm;
 import io.garboard.core.command.Restriction;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.mvcc.KeyRange;
+import io.garboard.core.mvcc.MvccStore;
 import io.garboard.core.quota.QuotaRules;
 import io.garboard.core.quota.QuotaStore;
 import io.garboard.core.quota.WriteCost;
@@ -14,11 +16,12 @@ import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
-import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Proposes the clients' writes that fit into the quota and the heap. A write that has to wait for a decision is parked, and blocks
@@ -30,7 +33,8 @@ final class WriteAdmission {
     private final QuotaMonitor quota;
     private final MemoryMonitor memory;
     private final QuotaStore quotas;
-    private final Predicate<ByteString> exists;
+    private final MvccStore store;
+    private final Authorization authorization;
     private final LongSupplier clientBytes;
 
     private final AtomicLong storageInFlight = new AtomicLong();
@@ -46,19 +50,29 @@ final class WriteAdmission {
         this.clientBytes = () -> state.hub().counters().heapBytes()
                 + state.answers().takenBytes()
                 + 2 * state.storage().pendingBytes();
-        this.exists = key -> state.store().count(KeyRange.single(key.toByteArray())) > 0;
+        this.store = state.store();
+        this.authorization = state.authorization();
     }
 
     /** For a put, deletion, transaction or lease grant. */
     <T extends MessageLite> void propose(RequestContext context, Command command, ResponseCallback<T> callback) {
         WriteCost cost = WriteCost.of(command);
         if (memory.limit().refusesDeletion(command, clientBytes)) {
-            callback.fail(EtcdError.DELETION_TOO_LARGE);
+            callback.fail(Objects.requireNonNullElse(forbidden(context, command), EtcdError.DELETION_TOO_LARGE));
         } else if (cost.isZero()) {
             proposals.propose(context, command, callback);
         } else {
             new Write<>(context, command, cost, callback).admit();
         }
+    }
+
+    private @Nullable EtcdError forbidden(RequestContext context, Command command) {
+        return authorization.refuses(context, rights -> switch (command.getBodyCase()) {
+            case PUT -> rights.put(command.getPut());
+            case DELETE_RANGE -> rights.deleteRange(command.getDeleteRange());
+            case TXN -> rights.txn(command.getTxn());
+            default -> null;
+        });
     }
 
     /** Also called by the clock, in case there is always a write in flight. */
@@ -94,8 +108,8 @@ final class WriteAdmission {
             long usedBytes = quota.usedBytes();
             long roomBytes = quota.ceilingBytes(alarm, command) - usedBytes - cost.storageBytes();
             long heapBytes = memory.limit().usedBytes();
-            if ((alarm != null && QuotaRules.refuses(alarm, command, exists))
-                    || quotas.exceedsPrefixQuota(command, exists)) {
+            if ((alarm != null && QuotaRules.refuses(alarm, command, this::exists))
+                    || quotas.exceedsPrefixQuota(command, this::exists)) {
                 refuseOnceCaughtUp();
             } else if (roomBytes <= 0 && alarm != null) {
                 callback.fail(EtcdError.NO_SPACE);
@@ -107,6 +121,11 @@ final class WriteAdmission {
                         storageAhead < storageGap && heapAhead < memory.limit().nextLimitBytes(heapBytes) - heapBytes;
                 proposeOrPark(fits || storageAhead == 0);
             }
+        }
+
+        /** The error must not tell a caller without permission whether a key exists. */
+        private boolean exists(ByteString key) {
+            return store.count(KeyRange.single(key.toByteArray())) > 0 && forbidden(context, command) == null;
         }
 
         /** A follower may not know yet that the alarm is disarmed, or that keys are deleted. */
@@ -126,7 +145,7 @@ final class WriteAdmission {
                 memory.review(callback.then(reviewed -> admit()));
                 return false;
             }
-            boolean refused = memory.limit().refuses(command, offender, exists);
+            boolean refused = memory.limit().refuses(command, offender, this::exists);
             if (refused) {
                 callback.fail(EtcdError.NO_SPACE);
             }

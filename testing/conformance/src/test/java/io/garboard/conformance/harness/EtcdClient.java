@@ -1,5 +1,6 @@
 package io.garboard.conformance.harness;
 
+import io.garboard.conformance.etcdctl.Certificates;
 import io.garboard.etcd.rpc.AuthGrpc;
 import io.garboard.etcd.rpc.ClusterGrpc;
 import io.garboard.etcd.rpc.KVGrpc;
@@ -7,8 +8,13 @@ import io.garboard.etcd.rpc.LeaseGrpc;
 import io.garboard.etcd.rpc.MaintenanceGrpc;
 import io.garboard.etcd.rpc.WatchGrpc;
 import io.grpc.Attributes;
+import io.grpc.ChannelCredentials;
 import io.grpc.ManagedChannel;
+import io.grpc.TlsChannelCredentials;
 import io.grpc.netty.NettyChannelBuilder;
+import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -36,6 +42,20 @@ public final class EtcdClient implements AutoCloseable {
                 return new InetSocketAddress(address, 0);
             }
         }));
+    }
+
+    /** Over mutual TLS, with the certificate that was signed for {@code name}. */
+    public static EtcdClient overTls(int port, Certificates certificates, String name) {
+        try {
+            ChannelCredentials credentials = TlsChannelCredentials.newBuilder()
+                    .trustManager(new File(certificates.path("ca.crt")))
+                    .keyManager(new File(certificates.path(name + ".crt")), new File(certificates.path(name + ".key")))
+                    .build();
+            return new EtcdClient(NettyChannelBuilder.forAddress("127.0.0.1", port, credentials)
+                    .maxInboundMessageSize(Integer.MAX_VALUE));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private static NettyChannelBuilder builder(int port) {

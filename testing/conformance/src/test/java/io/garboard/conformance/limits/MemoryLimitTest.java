@@ -3,6 +3,7 @@ package io.garboard.conformance.limits;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.garboard.conformance.etcdctl.Certificates;
 import io.garboard.conformance.harness.Await;
 import io.garboard.conformance.harness.EtcdClient;
 import io.garboard.conformance.harness.Insist;
@@ -69,9 +70,19 @@ class MemoryLimitTest {
     @TempDir
     private Path directory;
 
-    private static ServerProcess launch() throws IOException {
-        ServerProcess server =
-                ServerProcess.launch(ServerKind.firstUnderTest(), new ProcessLimits(72, 92, 0), List.of());
+    private final int tlsPort = ServerProcess.somePort();
+    private Certificates certificates;
+
+    private ServerProcess launch() throws IOException, InterruptedException {
+        certificates = new Certificates(directory);
+        certificates.sign("any");
+        ServerProcess server = ServerProcess.launch(
+                ServerKind.firstUnderTest(),
+                new ProcessLimits(72, 92, 0),
+                List.of("https://127.0.0.1:" + tlsPort),
+                "--cert-file=" + certificates.path("any.crt"),
+                "--key-file=" + certificates.path("any.key"),
+                "--trusted-ca-file=" + certificates.path("ca.crt"));
         server.stop();
         server.environment(Map.of("JDK_JAVA_OPTIONS", "-XX:+ExitOnOutOfMemoryError"));
         server.startWithoutWaiting();
@@ -132,7 +143,7 @@ class MemoryLimitTest {
             List<Future<?>> loads = List.of(
                     threads.submit(() -> fillAndDelete(writer, dice.get(0))),
                     threads.submit(() -> grant(lessee, dice.get(1))),
-                    threads.submit(() -> connect(server, crowd, dice.get(2))));
+                    threads.submit(() -> connect(crowd, dice.get(2))));
             try {
                 while (!loads.stream().allMatch(Future::isDone) && server.isRunning()) {
                     list(reader, dice.get(3));
@@ -235,9 +246,9 @@ class MemoryLimitTest {
         assertThat(unexpected.get()).isNull();
     }
 
-    private static void connect(ServerProcess server, List<EtcdClient> crowd, SplittableRandom random) {
+    private void connect(List<EtcdClient> crowd, SplittableRandom random) {
         for (int i = 0; i < CONNECTIONS && !Thread.currentThread().isInterrupted(); i++) {
-            EtcdClient client = server.connect();
+            EtcdClient client = EtcdClient.overTls(tlsPort, certificates, "any");
             crowd.add(client);
             if (attempt(() -> client.kv().range(reports().setLimit(1).build())).isEmpty()) {
                 watchWithoutReading(

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.garboard.conformance.harness.Await;
 import io.garboard.conformance.harness.ClusterProcesses;
+import io.garboard.conformance.harness.EncryptionFiles;
 import io.garboard.conformance.harness.EtcdClient;
 import io.garboard.conformance.harness.Etcdctl;
 import io.garboard.conformance.harness.Insist;
@@ -14,12 +15,17 @@ import io.garboard.conformance.harness.ServerProcess;
 import io.garboard.conformance.harness.Tool;
 import io.garboard.etcd.rpc.PutRequest;
 import io.grpc.StatusRuntimeException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** What happens to a full store with no command to it. */
 @Tag("conformance")
@@ -105,6 +111,72 @@ class ReclaimTest {
             etcdctl.insist("role", "add", "other");
             assertThat(etcdctl.insist("put", "/registry/pods/a/new", "v").err()).isEmpty();
             assertThat(etcdctl.insist("put", SECRETS + "new", "v").err()).contains(NO_SPACE);
+        }
+    }
+
+    @Test
+    void withAuthenticationARefusalDoesNotRevealWhichKeysExist() throws Exception {
+        try (ServerProcess server =
+                ServerProcess.launch(ServerKind.firstUnderTest(), "--quota-backend-bytes=" + (4 << 20))) {
+            Etcdctl etcdctl = new Etcdctl(server.endpoint());
+            etcdctl.insist("role", "add", "root");
+            etcdctl.insist("user", "add", "root:secret");
+            etcdctl.insist("user", "add", "guest:secret");
+            etcdctl.insist("user", "grant-role", "root", "root");
+            fill(server);
+            assertThat(etcdctl.insist("auth", "enable").exitCode()).isZero();
+
+            for (String key : List.of(SECRETS + "0", SECRETS + "new")) {
+                assertThat(etcdctl.insist("--user=guest:secret", "put", key, "v")
+                                .err())
+                        .contains(NO_SPACE);
+            }
+            assertThat(etcdctl.insist("--user=guest:secret", "put", "/registry/pods/a/new", "v")
+                            .err())
+                    .contains("permission denied");
+            assertThat(etcdctl.insist("--user=root:secret", "put", SECRETS + "0", "v")
+                            .err())
+                    .isEmpty();
+            assertThat(etcdctl.insist("--user=root:secret", "put", SECRETS + "new", "v")
+                            .err())
+                    .contains(NO_SPACE);
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("io.garboard.conformance.harness.ServerKind#onEveryEngine")
+    void aPurgeThatIsKilledIsFinished(ServerKind kind) throws Exception {
+        EncryptionFiles encryption = new EncryptionFiles(directory);
+        encryption.configure(List.of(SECRETS));
+        try (ServerProcess server = ServerProcess.launch(kind)) {
+            try (EtcdClient client = server.connect()) {
+                for (int i = 0; i < 100; i++) {
+                    PutRequest put = PutRequest.newBuilder()
+                            .setKey(ByteString.copyFromUtf8(SECRETS + i))
+                            .setValue(ByteString.copyFromUtf8("TOPSECRET".repeat(20_000)))
+                            .build();
+                    Insist.on(() -> client.kv().put(put));
+                }
+            }
+            for (String step : List.of("re-encryption finished", "purged replaced values")) {
+                server.kill();
+                server.startWithoutWaiting(encryption.flag());
+                Await.until(PATIENCE, server::logTail, () -> server.log().contains(step));
+            }
+            server.awaitReady();
+            assertThat(new Etcdctl(server.endpoint())
+                            .insist("get", SECRETS + "99")
+                            .out())
+                    .contains("TOPSECRET");
+            server.kill();
+            try (Stream<Path> files = Files.walk(server.dataDirectory())) {
+                for (Path file : files.filter(Files::isRegularFile).toList()) {
+                    assertThat(Files.readString(file, StandardCharsets.ISO_8859_1)
+                                    .contains("TOPSECRET"))
+                            .as("plaintext in %s", file)
+                            .isFalse();
+                }
+            }
         }
     }
 }
