@@ -1,6 +1,7 @@
 package io.garboard.core.member;
 
 import io.garboard.core.command.Restriction;
+import io.garboard.core.quota.HeapRoom;
 import io.garboard.core.quota.MemoryLimit;
 import io.garboard.core.service.ResponseCallback;
 import io.garboard.core.service.WriteRefusal;
@@ -24,12 +25,17 @@ final class MemoryMonitor {
     private final MemoryLimit limit;
     private final LongSupplier nanoClock;
     private final SharedTask search;
+    private final SharedTask collection;
     private volatile @Nullable Finding finding;
 
     MemoryMonitor(MemoryLimit limit, Executor worker, LongSupplier nanoClock) {
         this.limit = limit;
         this.nanoClock = nanoClock;
         this.search = new SharedTask(worker, this::search);
+        this.collection = new SharedTask(worker, done -> {
+            HeapRoom.collect();
+            done.succeed(ResponseHeader.getDefaultInstance());
+        });
     }
 
     MemoryLimit limit() {
@@ -45,6 +51,15 @@ final class MemoryMonitor {
 
     void review(ResponseCallback<Boolean> callback) {
         search.request(callback);
+    }
+
+    /** Tells whether the heap has room for so much more. Collects garbage first if that could change the answer. */
+    void measure(long bytes, ResponseCallback<Boolean> callback) {
+        if (HeapRoom.has(bytes)) {
+            callback.succeed(true);
+        } else {
+            collection.request(callback.map(collected -> HeapRoom.has(bytes)));
+        }
     }
 
     /** On the scheduler. */

@@ -56,10 +56,29 @@ final class WriteAdmission {
 
     /** For a put, deletion, transaction or lease grant. */
     <T extends MessageLite> void propose(RequestContext context, Command command, ResponseCallback<T> callback) {
+        long deletionBytes = memory.limit().deletionBytes(command);
+        if (deletionBytes == 0) {
+            admit(context, command, callback);
+            return;
+        }
+        ResponseCallback<Boolean> decision = callback.then(fits -> {
+            if (fits) {
+                admit(context, command, callback);
+            } else {
+                callback.fail(Objects.requireNonNullElse(forbidden(context, command), EtcdError.DELETION_TOO_LARGE));
+            }
+        });
+        if (forbidden(context, command) != null
+                || deletionBytes > memory.limit().deletionRoomBytes(clientBytes.getAsLong())) {
+            decision.succeed(false);
+        } else {
+            memory.measure(deletionBytes, decision);
+        }
+    }
+
+    private <T extends MessageLite> void admit(RequestContext context, Command command, ResponseCallback<T> callback) {
         WriteCost cost = WriteCost.of(command);
-        if (memory.limit().refusesDeletion(command, clientBytes)) {
-            callback.fail(Objects.requireNonNullElse(forbidden(context, command), EtcdError.DELETION_TOO_LARGE));
-        } else if (cost.isZero()) {
+        if (cost.isZero()) {
             proposals.propose(context, command, callback);
         } else {
             new Write<>(context, command, cost, callback).admit();

@@ -7,7 +7,6 @@ import io.garboard.core.lease.Lessor;
 import io.garboard.core.mvcc.KeyUsage;
 import io.garboard.core.mvcc.MvccStore;
 import io.garboard.core.quota.LargestResource.Offender;
-import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
@@ -18,8 +17,8 @@ import java.util.function.Predicate;
  */
 public final class MemoryLimit {
 
-    /** What an idle member takes. */
-    private static final long BASE_BYTES = 16L << 20;
+    /** What an idle member with TLS takes. */
+    private static final long BASE_BYTES = 28L << 20;
 
     private final long usableBytes;
     private final KubernetesPrefixes kubernetes;
@@ -109,18 +108,22 @@ public final class MemoryLimit {
                 });
     }
 
-    /**
-     * Whether the tombstones would not fit now. They take a fifth more than their keys do in the index.
-     *
-     * @param clientBytes the heap that watchers, responses and pending rows take at the moment
-     */
-    public boolean refusesDeletion(Command command, LongSupplier clientBytes) {
+    /** The heap that a command's tombstones take, a fifth more than their keys in the index; 0 if that is little. */
+    public long deletionBytes(Command command) {
         if (store.indexHeapBytes() <= usableBytes / 16) {
-            return false;
+            return 0;
         }
         long keys = Writes.deletedKeys(command, store);
         double share = Math.min(1, (double) keys / Math.max(1, store.keys()));
-        return keys > 1_000
-                && 1.2 * share * store.indexHeapBytes() > 0.85 * usableBytes - usedBytes() - clientBytes.getAsLong();
+        return keys > 1_000 ? (long) (1.2 * share * store.indexHeapBytes()) : 0;
+    }
+
+    /**
+     * The heap that a deletion may take, by estimates. Peers with the same limit have about as much.
+     *
+     * @param clientBytes what watchers, responses and pending rows take at the moment
+     */
+    public long deletionRoomBytes(long clientBytes) {
+        return (long) (0.85 * usableBytes) - usedBytes() - clientBytes;
     }
 }

@@ -49,11 +49,14 @@ public enum ServerKind {
      * The command up to, not including, the flags both kinds share.
      *
      * @param limits those that the JVM has options for
-     * @param release the jar of another release; null for this build
+     * @param release the jar of another release, or a launcher; null for this build
      */
     List<String> command(ProcessLimits limits, @Nullable Path release) {
         if (this == ETCD) {
             return List.of(Binaries.etcd().toString());
+        }
+        if (release != null && !release.toString().endsWith(".jar")) {
+            return List.of(release.toString(), "server", "--backend", backend());
         }
         List<String> command = new ArrayList<>(List.of(Binaries.java().toString()));
         command.addAll(limits.jvmOptions());

@@ -33,6 +33,7 @@ import io.grpc.stub.StreamObserver;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -53,13 +54,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Everything that takes memory at once, with the heap of a 256 MiB container. {@code -Dcgroup=DIR} also moves the server into that
- * cgroup, and {@code -Dseed=N} gives another mix.
+ * Everything that takes memory at once, with the heap of a 256 MiB container. {@code -Dcgroup=DIR -Dlauncher=FILE} runs a package's
+ * {@code bin/garboard} in that cgroup instead, with the crowd on mutual TLS, whose handshakes take minutes.
+ * {@code -Dseed=N} gives another mix.
  */
 @Tag("conformance")
 class MemoryLimitTest {
 
     private static final long SEED = Long.getLong("seed", 1);
+    private static final String CGROUP = System.getProperty("cgroup");
     private static final String REPORTS = "/registry/example.com/reports/";
     private static final String LEASE_KEY = "/registry/leases/kube-node-lease/n1";
     private static final int LEASES = 200_000;
@@ -85,13 +88,16 @@ class MemoryLimitTest {
                 "--trusted-ca-file=" + certificates.path("ca.crt"));
         server.stop();
         server.environment(Map.of("JDK_JAVA_OPTIONS", "-XX:+ExitOnOutOfMemoryError"));
-        server.startWithoutWaiting();
-        String cgroup = System.getProperty("cgroup");
-        if (cgroup != null) {
-            // At once: memory that it has touched before the move is not charged.
-            Files.writeString(Path.of(cgroup, "cgroup.procs"), Long.toString(server.pid()));
+        if (CGROUP != null) {
+            Path script = directory.resolve("launch");
+            Files.writeString(
+                    script,
+                    "#!/bin/sh\necho $$ >'" + CGROUP + "/cgroup.procs' && exec '" + System.getProperty("launcher")
+                            + "' \"$@\"\n");
+            Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwx------"));
+            server.release(script);
         }
-        server.awaitReady();
+        server.start();
         return server;
     }
 
@@ -143,7 +149,7 @@ class MemoryLimitTest {
             List<Future<?>> loads = List.of(
                     threads.submit(() -> fillAndDelete(writer, dice.get(0))),
                     threads.submit(() -> grant(lessee, dice.get(1))),
-                    threads.submit(() -> connect(crowd, dice.get(2))));
+                    threads.submit(() -> connect(server, crowd, dice.get(2))));
             try {
                 while (!loads.stream().allMatch(Future::isDone) && server.isRunning()) {
                     list(reader, dice.get(3));
@@ -246,9 +252,9 @@ class MemoryLimitTest {
         assertThat(unexpected.get()).isNull();
     }
 
-    private void connect(List<EtcdClient> crowd, SplittableRandom random) {
+    private void connect(ServerProcess server, List<EtcdClient> crowd, SplittableRandom random) {
         for (int i = 0; i < CONNECTIONS && !Thread.currentThread().isInterrupted(); i++) {
-            EtcdClient client = EtcdClient.overTls(tlsPort, certificates, "any");
+            EtcdClient client = CGROUP == null ? server.connect() : EtcdClient.overTls(tlsPort, certificates, "any");
             crowd.add(client);
             if (attempt(() -> client.kv().range(reports().setLimit(1).build())).isEmpty()) {
                 watchWithoutReading(
