@@ -1,6 +1,7 @@
 package io.garboard.proxy;
 
 import com.sun.management.HotSpotDiagnosticMXBean;
+import io.garboard.core.task.HeapShare;
 import java.lang.management.ManagementFactory;
 
 /**
@@ -39,7 +40,7 @@ public record ConnectionLimits(int maxConnections, long establishMillis, long co
 
     /** How many streams all connections together may have open: they take a quarter of the heap. */
     public int allStreams() {
-        return (int) Math.min(Integer.MAX_VALUE, Runtime.getRuntime().maxMemory() / 4 / STREAM_BYTES);
+        return (int) Math.min(Integer.MAX_VALUE, HeapShare.usableBytes() / 4 / STREAM_BYTES);
     }
 
     /** The JVM takes the heap's limit where it is given none. */

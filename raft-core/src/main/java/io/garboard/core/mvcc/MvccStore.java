@@ -5,6 +5,7 @@ import io.garboard.core.error.EtcdError;
 import io.garboard.core.mvcc.ReadTxn.CompactedException;
 import io.garboard.core.storage.BufferedStorage;
 import io.garboard.core.storage.EngineView;
+import io.garboard.core.task.HeapShare;
 import io.garboard.etcd.rpc.DeleteRangeRequest;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.RangeRequest;
@@ -61,7 +62,7 @@ public final class MvccStore {
      * row of the key table; and attaches keys to those of their leases that exist.
      */
     public MvccStore(BufferedStorage storage, LeaseRegistry leases) throws StorageException {
-        this(storage, leases, Runtime.getRuntime().maxMemory() / 16);
+        this(storage, leases, HeapShare.usableBytes() / 16);
     }
 
     /** @param deletionBytesMax the heap that the delete events of one batch, or of one revision of history, may take */

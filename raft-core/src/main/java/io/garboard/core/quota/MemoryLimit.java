@@ -7,6 +7,7 @@ import io.garboard.core.lease.Lessor;
 import io.garboard.core.mvcc.KeyUsage;
 import io.garboard.core.mvcc.MvccStore;
 import io.garboard.core.quota.LargestResource.Offender;
+import io.garboard.core.task.HeapShare;
 import java.util.function.Predicate;
 
 /**
@@ -17,16 +18,13 @@ import java.util.function.Predicate;
  */
 public final class MemoryLimit {
 
-    /** What an idle member with TLS takes. */
-    private static final long BASE_BYTES = 28L << 20;
-
     private final long usableBytes;
     private final KubernetesPrefixes kubernetes;
     private final MvccStore store;
     private final Lessor lessor;
 
     public MemoryLimit(SpaceConfig config, MvccStore store, Lessor lessor) {
-        this.usableBytes = Math.max(config.heapBytes() / 2, config.heapBytes() - BASE_BYTES);
+        this.usableBytes = HeapShare.usableBytes(config.heapBytes());
         this.kubernetes = config.kubernetes();
         this.store = store;
         this.lessor = lessor;
@@ -63,7 +61,7 @@ public final class MemoryLimit {
 
     /** The container limit from which the launcher derives a heap for twice the present use. */
     public long suggestedContainerBytes() {
-        long heapMib = (BASE_BYTES + 6 * usedBytes()) >> 20;
+        long heapMib = HeapShare.heapBytes(6 * usedBytes()) >> 20;
         long containerMib = Math.max(heapMib * 5 / 2, (heapMib + 120) * 4 / 3);
         return ((containerMib + 127) / 128 * 128) << 20;
     }

@@ -52,8 +52,8 @@ public record WatchConfig(
                 1L << 20,
                 65_536,
                 16L << 20,
-                Runtime.getRuntime().maxMemory() / 8,
-                Runtime.getRuntime().maxMemory() / 8,
+                HeapShare.usableBytes() / 8,
+                HeapShare.usableBytes() / 8,
                 fragmentBytes,
                 progressInterval);
     }

@@ -1,6 +1,7 @@
 package io.garboard.server.config;
 
 import com.sun.management.UnixOperatingSystemMXBean;
+import io.garboard.core.task.HeapShare;
 import io.garboard.proxy.ConnectionLimits;
 import io.garboard.server.flags.FlagValues;
 import java.lang.management.ManagementFactory;
@@ -45,7 +46,7 @@ final class ConnectionFlags {
 
     /** A sixth of the heap, at what a connection with TLS takes. */
     private static int connectionsByHeap() {
-        return (int) Math.min(CONNECTIONS_MAX, Runtime.getRuntime().maxMemory() / 6 / (16 << 10));
+        return (int) Math.min(CONNECTIONS_MAX, HeapShare.usableBytes() / 6 / (16 << 10));
     }
 
     /** Where the system does not say how many files may be open, it is not them that end. */
