@@ -32,8 +32,15 @@ public enum Exclusion {
     public static final class ExcludedException extends IOException {
         private static final long serialVersionUID = 1L;
 
-        ExcludedException(String message) {
+        private final Exclusion exclusion;
+
+        ExcludedException(Exclusion exclusion, String message) {
             super(message);
+            this.exclusion = exclusion;
+        }
+
+        public Exclusion exclusion() {
+            return exclusion;
         }
     }
 
@@ -54,10 +61,12 @@ public enum Exclusion {
         String id = Long.toHexString(memberId);
         for (Exclusion exclusion : values()) {
             if (markers.contains(exclusion.fileName(memberId))) {
-                throw new ExcludedException("an earlier run recorded in " + markers.directory() + " that member " + id
-                        + " " + exclusion.finding + ". To rejoin, remove it (etcdctl member remove " + id
-                        + "), add it again, and start it with empty data and WAL directories and"
-                        + " --initial-cluster-state=existing");
+                throw new ExcludedException(
+                        exclusion,
+                        "an earlier run recorded in " + markers.directory() + " that member " + id
+                                + " " + exclusion.finding + ". To rejoin, remove it (etcdctl member remove " + id
+                                + "), add it again, and start it with empty data and WAL directories and"
+                                + " --initial-cluster-state=existing");
             }
         }
     }

@@ -183,36 +183,45 @@ public final class RaftMember implements Member, AutoCloseable {
             engines.voters(state.members().voters().size());
         });
         engines.voters(state.members().voters().size());
-        if (config.cluster().forceNew()) {
-            LogBootstrap.forgetTheOthers(config, environment, machine);
-        }
         List<byte[]> founding = LogBootstrap.founding(config.cluster().founders());
         LeaderChangeHandler leaderChanges = new LeaderChangeHandler(config, state.headers(), state.lessor());
-        node = environment
-                .nodes()
-                .start(
-                        config.node(),
-                        new NodeEnvironment(
-                                environment.threads(),
-                                environment.disk(),
-                                nanoClock,
-                                environment.random(),
-                                network,
-                                snapshots.sender(),
-                                leaderChanges,
-                                observers.walForce(),
-                                observers.walWrite(),
-                                faults,
-                                new PeerPositionPoll(
-                                        network.directory(),
-                                        identity,
-                                        history.origin(),
-                                        state.members().members(),
-                                        machine.applied().index())),
-                        config.walDirectory(),
-                        LogBootstrap.options(config),
-                        machine,
-                        founding);
+        NodeEnvironment nodeEnvironment = new NodeEnvironment(
+                environment.threads(),
+                environment.disk(),
+                nanoClock,
+                environment.random(),
+                network,
+                snapshots.sender(),
+                leaderChanges,
+                observers.walForce(),
+                observers.walWrite(),
+                faults,
+                new PeerPositionPoll(
+                        network.directory(),
+                        identity,
+                        history.origin(),
+                        state.members().members(),
+                        machine.applied().index()));
+        try {
+            if (config.cluster().forceNew()) {
+                LogBootstrap.forgetTheOthers(config, environment, machine);
+            }
+            node = environment
+                    .nodes()
+                    .start(
+                            config.node(),
+                            nodeEnvironment,
+                            config.walDirectory(),
+                            LogBootstrap.options(config),
+                            machine,
+                            founding);
+        } catch (IOException e) {
+            // A self-managed process outlives this.
+            scheduler.close();
+            snapshots.close();
+            closeAfter(e, state);
+            throw e;
+        }
         snapshots.joined(node);
         state.hub().start(environment.threads());
         services = new MemberServices(config, environment, state, node, snapshots, scheduler, faults);
@@ -266,12 +275,16 @@ public final class RaftMember implements Member, AutoCloseable {
             history.record();
             return history;
         } catch (IOException e) {
-            try {
-                state.storage().close();
-            } catch (StorageException close) {
-                e.addSuppressed(close);
-            }
+            closeAfter(e, state);
             throw e;
+        }
+    }
+
+    private static void closeAfter(IOException failure, MemberState state) {
+        try {
+            state.storage().close();
+        } catch (StorageException e) {
+            failure.addSuppressed(e);
         }
     }
 
@@ -354,6 +367,10 @@ public final class RaftMember implements Member, AutoCloseable {
     @Override
     public AuthService auth() {
         return services.auth();
+    }
+
+    public MembershipControl membership() {
+        return new MembershipControl(header().getClusterId(), services, state.members(), network);
     }
 
     /** What a backup needs. */

@@ -6,6 +6,7 @@ import io.garboard.core.storage.AppliedPosition;
 import io.garboard.core.storage.LocalRows;
 import io.garboard.core.storage.Tables;
 import io.garboard.core.wal.MarkerFiles;
+import io.garboard.core.wal.UnusableDataException;
 import io.garboard.core.wal.WalIdentity;
 import io.garboard.core.wal.WriteAheadLog;
 import io.garboard.spi.storage.ReadView;
@@ -60,7 +61,7 @@ public final class WalBinding {
         }
         if (!WriteAheadLog.exists(wal.disk(), wal.directory())) {
             if (appliedIndex > 0) {
-                throw new IOException("the applied index is " + appliedIndex + ", but there is no WAL in "
+                throw new UnusableDataException("the applied index is " + appliedIndex + ", but there is no WAL in "
                         + wal.directory() + ": check --wal-dir and its mount, put the WAL back, or restore the data"
                         + " directory from a backup");
             }
@@ -105,9 +106,10 @@ public final class WalBinding {
     }
 
     static IOException mismatch(MarkerFiles wal) {
-        return new IOException("the WAL in " + wal.directory() + " does not belong to this data directory, and was not"
-                + " replayed. After a restore, move that directory aside and restore again with --wal-dir. If the WAL"
-                + " was moved, move all files of its directory");
+        return new UnusableDataException(
+                "the WAL in " + wal.directory() + " does not belong to this data directory, and was not"
+                        + " replayed. After a restore, move that directory aside and restore again with --wal-dir. If the WAL"
+                        + " was moved, move all files of its directory");
     }
 
     /** Whose WAL it is; null if that is not recorded. */

@@ -3,6 +3,7 @@ package io.garboard.core.node;
 import io.garboard.core.raft.HardState;
 import io.garboard.core.raft.LogPosition;
 import io.garboard.core.raft.RaftPosition;
+import io.garboard.core.wal.UnusableDataException;
 import io.garboard.core.wal.WalEnvironment;
 import io.garboard.core.wal.WalIdentity;
 import io.garboard.core.wal.WalOptions;
@@ -42,7 +43,7 @@ record LostWal(
         try {
             bound = peers.highest().max(new RaftPosition(applied.term(), applied));
         } catch (IOException e) {
-            throw new IOException(
+            throw new UnusableDataException(
                     "WAL is corrupt: " + finding + ". It is repaired at the first start at which all other members"
                             + " answer; " + e.getMessage() + ". If that does not change, remove this member and add it"
                             + " again with an empty data directory, or restore a backup",

@@ -5,6 +5,7 @@ import io.garboard.core.raft.EntryType;
 import io.garboard.core.raft.HardState;
 import io.garboard.core.raft.LogPosition;
 import io.garboard.core.wal.DamagedLog;
+import io.garboard.core.wal.UnusableDataException;
 import io.garboard.core.wal.WalCorruptException;
 import io.garboard.core.wal.WalEnvironment;
 import io.garboard.core.wal.WalIdentity;
@@ -168,12 +169,12 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
     private static void check(WriteAheadLog log, Path directory, LogPosition applied) throws IOException {
         long appliedIndex = applied.index();
         if (appliedIndex > log.lastIndex() || appliedIndex < log.firstIndex() - 1) {
-            throw new IOException("the applied index is " + appliedIndex + ", but the WAL in "
+            throw new UnusableDataException("the applied index is " + appliedIndex + ", but the WAL in "
                     + directory + " covers entries " + log.firstIndex() + " to " + log.lastIndex()
                     + ": they do not match, restore the data directory from a backup");
         }
         if (log.term(appliedIndex) != applied.term()) {
-            throw new IOException(
+            throw new UnusableDataException(
                     "the applied entry " + appliedIndex + " has term " + applied.term() + ", but the WAL in "
                             + directory + " has term " + log.term(appliedIndex)
                             + " there: they do not match, restore the data directory from a backup");

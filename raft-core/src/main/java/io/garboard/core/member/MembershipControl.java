@@ -1,0 +1,77 @@
+package io.garboard.core.member;
+
+import io.garboard.core.command.MembershipChange;
+import io.garboard.core.error.EtcdError;
+import io.garboard.core.membership.ClusterMember;
+import io.garboard.core.membership.ClusterMembership;
+import io.garboard.core.node.NodeStatus;
+import io.garboard.core.peer.PeerNetwork;
+import io.garboard.core.service.RequestContext;
+import io.garboard.core.service.ResponseCallback;
+import io.garboard.etcd.rpc.MoveLeaderRequest;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A member's own access to the membership, without {@code --strict-reconfig-check}: the caller has stricter rules. Any thread. */
+public final class MembershipControl {
+
+    private static final Logger LOG = LoggerFactory.getLogger(MembershipControl.class);
+
+    private final long clusterId;
+    private final MemberServices services;
+    private final ClusterMembership cluster;
+    private final PeerNetwork network;
+
+    MembershipControl(long clusterId, MemberServices services, ClusterMembership cluster, PeerNetwork network) {
+        this.clusterId = clusterId;
+        this.services = services;
+        this.cluster = cluster;
+        this.network = network;
+    }
+
+    public long clusterId() {
+        return clusterId;
+    }
+
+    public NodeStatus status() {
+        return services.proposals().node().status();
+    }
+
+    /** As applied here. */
+    public List<ClusterMember> members() {
+        return cluster.members();
+    }
+
+    /** 0 for this member, and for one that is not connected. */
+    public long connectedSinceNanos(long memberId) {
+        return memberId == status().memberId() ? 0 : network.activeSinceNanos(memberId);
+    }
+
+    /** Runs {@code done} after success and failure alike. */
+    public void propose(MembershipChange change, Runnable done) {
+        services.proposals().propose(RequestContext.INTERNAL, change, logged("membership change", done));
+    }
+
+    /** Runs {@code done} after success and failure alike. */
+    public void moveLeader(long memberId, Runnable done) {
+        MoveLeaderRequest request =
+                MoveLeaderRequest.newBuilder().setTargetID(memberId).build();
+        services.maintenance().moveLeader(RequestContext.INTERNAL, request, logged("leadership transfer", done));
+    }
+
+    private static <T> ResponseCallback<T> logged(String what, Runnable done) {
+        return new ResponseCallback<>() {
+            @Override
+            public void succeed(T response) {
+                done.run();
+            }
+
+            @Override
+            public void fail(EtcdError error) {
+                LOG.info("the {} failed: {}", what, error.text());
+                done.run();
+            }
+        };
+    }
+}

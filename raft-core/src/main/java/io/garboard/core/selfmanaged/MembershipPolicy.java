@@ -1,0 +1,277 @@
+package io.garboard.core.selfmanaged;
+
+import io.garboard.core.command.MembershipChange;
+import io.garboard.core.command.MembershipChange.Kind;
+import io.garboard.core.membership.ClusterMember;
+import io.garboard.core.peer.wire.ManagedMember;
+import io.garboard.core.peer.wire.ManagedStatus;
+import io.garboard.core.peer.wire.ManagedStatus.State;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides the leader's next membership change. A pure function of its components.
+ *
+ * <p>During a rolling restart nobody knows which {@code --initial-cluster} is the newer one. So a member is added if any running
+ * member names it, and removed only if it does not name itself, or is gone and nobody names it.
+ *
+ * @param members as applied before the survey began
+ * @param connected the ids that the leader reaches, and its own
+ * @param gone the ids that it has not reached for a grace period
+ * @param backingOff peer URLs that were added too recently
+ * @param caughtUpIndex what a learner must have applied to be promoted
+ */
+record MembershipPolicy(
+        ManagedStatus own,
+        boolean authenticated,
+        List<ClusterMember> members,
+        Set<Long> connected,
+        Set<Long> gone,
+        Set<List<String>> backingOff,
+        long caughtUpIndex,
+        Survey peers) {
+
+    sealed interface Step {}
+
+    record Change(MembershipChange change, String why) implements Step {}
+
+    record MoveLeader(long memberId) implements Step {}
+
+    /** Nothing can be done. The text is empty if nothing is to be done. */
+    record Idle(String obstacle) implements Step {}
+
+    Step decide() {
+        // A later rule may act although an earlier one is blocked.
+        List<Supplier<@Nullable Step>> rules = List.of(
+                this::updateUrls,
+                this::settleLearners,
+                this::removeGone,
+                this::add,
+                this::removeEmptied,
+                this::removeLeaving);
+        Step blocked = null;
+        for (Supplier<@Nullable Step> rule : rules) {
+            Step step = rule.get();
+            if (step != null && !(step instanceof Idle)) {
+                return step;
+            }
+            blocked = blocked == null ? step : blocked;
+        }
+        return blocked == null ? new Idle("") : blocked;
+    }
+
+    /** The peer URLs that some running member names. */
+    List<List<String>> wanted() {
+        return running()
+                .flatMap(status -> status.getWantedList().stream())
+                .<List<String>>map(ManagedMember::getPeerUrlsList)
+                .distinct()
+                .toList();
+    }
+
+    private @Nullable Step updateUrls() {
+        for (ClusterMember member : members) {
+            ManagedStatus status = statusOf(member);
+            List<String> urls = status == null ? List.of() : Survey.ownUrls(status);
+            boolean moved = !urls.isEmpty() && at(urls) == null;
+            if (moved
+                    && (member.id() == own.getMemberId()
+                            || (authenticated
+                                    && Objects.equals(status, peers.answers().get(urls))))) {
+                return change(Kind.UPDATE, member.id(), urls, "its peer URLs have changed");
+            }
+        }
+        return null;
+    }
+
+    private @Nullable Step settleLearners() {
+        for (ClusterMember learner : learners()) {
+            ManagedStatus status = statusOf(learner);
+            ManagedStatus emptied = emptied(learner);
+            if (emptied != null || (status != null && Survey.ownUrls(status).isEmpty())) {
+                return remove(learner, "the learner has started over, or is leaving");
+            } else if (gone.contains(learner.id()) && !candidates().isEmpty()) {
+                return remove(learner, "the learner does not answer, and another member is waiting");
+            } else if (status != null && isWorking(learner) && status.getAppliedIndex() >= caughtUpIndex) {
+                return change(Kind.PROMOTE, learner.id(), List.of(), "the learner has caught up");
+            }
+        }
+        return learners().isEmpty()
+                ? null
+                : new Idle("the learner at " + learners().get(0).peerUrls() + " has to catch up first");
+    }
+
+    private @Nullable Step removeGone() {
+        boolean allKnown =
+                members.stream().noneMatch(member -> connected.contains(member.id()) && statusOf(member) == null);
+        for (ClusterMember member : members) {
+            if (allKnown
+                    && gone.contains(member.id())
+                    && statusOf(member) == null
+                    && !wanted().contains(urls(member))) {
+                return remove(member, "it is gone, and no member's --initial-cluster names it");
+            }
+        }
+        return null;
+    }
+
+    private @Nullable Step add() {
+        List<ManagedStatus> rivals =
+                peers.where(peer -> Survey.hasUsableData(peer) && peer.getClusterId() != own.getClusterId());
+        if (own.getForming() && !rivals.isEmpty()) {
+            return new Idle(Survey.names(rivals) + " have another cluster's data, so this new one does not grow");
+        }
+        Step blocked = null;
+        for (ManagedStatus candidate : candidates()) {
+            List<String> urls = Survey.ownUrls(candidate);
+            if (at(urls) == null && backingOff.contains(urls)) {
+                blocked = backOff(candidate);
+            } else if (at(urls) == null && learners().isEmpty()) {
+                return change(
+                        Kind.ADD_LEARNER,
+                        candidate.getCandidateId(),
+                        urls,
+                        candidate.getName() + " is waiting to join");
+            }
+        }
+        return blocked;
+    }
+
+    /** The voter does not work, so removing it lowers only the quorum. */
+    private @Nullable Step removeEmptied() {
+        Step blocked = null;
+        for (ClusterMember voter : voters()) {
+            ManagedStatus emptied = emptied(voter);
+            if (emptied == null || !learners().isEmpty()) {
+                continue;
+            }
+            if (!authenticated) {
+                blocked = new Idle(
+                        "replacing " + emptied.getName() + " needs peer TLS with a trusted CA. Configure it, or run"
+                                + " etcdctl member remove " + Long.toHexString(voter.id()));
+            } else if (backingOff.contains(urls(voter))) {
+                blocked = backOff(emptied);
+            } else {
+                return remove(voter, emptied.getName() + " has no usable data");
+            }
+        }
+        return blocked;
+    }
+
+    private @Nullable Step removeLeaving() {
+        Step step = null;
+        for (ClusterMember voter : voters()) {
+            ManagedStatus status = statusOf(voter);
+            if (status == null || !Survey.ownUrls(status).isEmpty()) {
+                continue;
+            }
+            List<ClusterMember> staying = new ArrayList<>();
+            for (ManagedMember wanted : status.getWantedList()) {
+                ClusterMember member = at(wanted.getPeerUrlsList());
+                if (member != null && !member.learner() && isWorking(member)) {
+                    staying.add(member);
+                }
+            }
+            long working = voters().stream()
+                    .filter(other -> !other.equals(voter) && isWorking(other))
+                    .count();
+            if (staying.size() < status.getWantedCount() || working <= (voters().size() - 1) / 2) {
+                step = step == null
+                        ? new Idle(status.getName() + " leaves once the members that stay are working voters")
+                        : step;
+            } else if (voter.id() == own.getMemberId()) {
+                step = new MoveLeader(staying.get(0).id());
+            } else {
+                return remove(voter, "its --initial-cluster does not name it");
+            }
+        }
+        return step;
+    }
+
+    private Stream<ManagedStatus> running() {
+        return Stream.concat(Stream.of(own), peers.answers().values().stream())
+                .filter(status -> status.getState() == State.RUNNING
+                        && status.getClusterId() == own.getClusterId()
+                        && members.stream().anyMatch(member -> member.id() == status.getMemberId()));
+    }
+
+    private @Nullable ManagedStatus statusOf(ClusterMember member) {
+        return running()
+                .filter(status -> status.getMemberId() == member.id())
+                .findFirst()
+                .orElse(null);
+    }
+
+    /** The answer of a process that has taken the member's place and waits under another id. */
+    private @Nullable ManagedStatus emptied(ClusterMember member) {
+        ManagedStatus status = peers.answers().get(urls(member));
+        boolean replaced = status != null
+                && status.getCandidateId() != 0
+                && status.getCandidateId() != member.id()
+                && Survey.ownUrls(status).equals(urls(member));
+        return replaced && !connected.contains(member.id()) ? status : null;
+    }
+
+    /** Those that wait to join, and that no membership change has added yet. */
+    private List<ManagedStatus> candidates() {
+        List<ManagedStatus> candidates = new ArrayList<>();
+        for (List<String> urls : wanted()) {
+            ManagedStatus status = peers.answers().get(urls);
+            if (status != null
+                    && status.getCandidateId() != 0
+                    && Survey.ownUrls(status).equals(urls)
+                    && members.stream().noneMatch(member -> member.id() == status.getCandidateId())) {
+                candidates.add(status);
+            }
+        }
+        return candidates;
+    }
+
+    private boolean isWorking(ClusterMember member) {
+        return member.isStarted() && connected.contains(member.id());
+    }
+
+    private @Nullable ClusterMember at(List<String> urls) {
+        return members.stream()
+                .filter(member -> urls(member).equals(urls))
+                .findFirst()
+                .orElse(null);
+    }
+
+    static List<String> urls(ClusterMember member) {
+        return member.peerUrls().stream().sorted().toList();
+    }
+
+    private List<ClusterMember> voters() {
+        return members.stream().filter(member -> !member.learner()).toList();
+    }
+
+    private List<ClusterMember> learners() {
+        return members.stream().filter(ClusterMember::learner).toList();
+    }
+
+    private static Idle backOff(ManagedStatus member) {
+        return new Idle(
+                member.getName() + " keeps losing its data, so its next replacement is delayed: check its disk");
+    }
+
+    private static Change remove(ClusterMember member, String why) {
+        return change(Kind.REMOVE, member.id(), List.of(), why);
+    }
+
+    private static Change change(Kind kind, long memberId, List<String> urls, String why) {
+        return new Change(
+                MembershipChange.newBuilder()
+                        .setKind(kind)
+                        .setMemberId(memberId)
+                        .addAllPeerUrls(urls)
+                        .setMaxLearners(kind == Kind.ADD_LEARNER ? 1 : 0)
+                        .build(),
+                why);
+    }
+}

@@ -1,0 +1,63 @@
+package io.garboard.core.selfmanaged;
+
+import io.garboard.core.peer.wire.ManagedMember;
+import io.garboard.core.peer.wire.ManagedStatus;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** What other members answered in one round, by their sorted peer URLs. The answers are not of one instant. */
+public record Survey(Map<List<String>, ManagedStatus> answers, Map<List<String>, String> errors) {
+
+    public static final Survey NONE = new Survey(Map.of(), Map.of());
+
+    public Survey {
+        answers = Collections.unmodifiableMap(new LinkedHashMap<>(answers));
+        errors = Map.copyOf(errors);
+    }
+
+    /** Null if there was no answer, or one from a member of another name: its DNS record may be stale. */
+    @Nullable
+    ManagedStatus of(ManagedMember member) {
+        ManagedStatus status = answers.get(member.getPeerUrlsList());
+        return status != null && status.getName().equals(member.getName()) ? status : null;
+    }
+
+    /** Why {@link #of} is null. */
+    String silence(ManagedMember member) {
+        ManagedStatus other = answers.get(member.getPeerUrlsList());
+        return member.getName() + " does not answer ("
+                + (other != null
+                        ? other.getName() + " has its peer URL"
+                        : errors.getOrDefault(member.getPeerUrlsList(), "not asked yet"))
+                + ")";
+    }
+
+    List<ManagedStatus> where(Predicate<ManagedStatus> condition) {
+        return answers.values().stream().filter(condition).toList();
+    }
+
+    static List<String> names(List<ManagedStatus> statuses) {
+        return statuses.stream().map(ManagedStatus::getName).distinct().sorted().toList();
+    }
+
+    static boolean hasUsableData(ManagedStatus status) {
+        return status.getState() == ManagedStatus.State.RUNNING || status.getState() == ManagedStatus.State.STOPPED;
+    }
+
+    static boolean lists(ManagedStatus status, long memberId) {
+        return status.getMembersList().stream().anyMatch(member -> member.getId() == memberId);
+    }
+
+    /** The member's peer URLs in its own configuration; empty if that does not name it. */
+    static List<String> ownUrls(ManagedStatus status) {
+        return status.getWantedList().stream()
+                .filter(member -> member.getName().equals(status.getName()))
+                .<List<String>>map(ManagedMember::getPeerUrlsList)
+                .findFirst()
+                .orElse(List.of());
+    }
+}

@@ -1,0 +1,18 @@
+package io.garboard.core.wal;
+
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/** The WAL is incomplete, or does not match the engine. */
+public final class UnusableDataException extends IOException {
+
+    private static final long serialVersionUID = 1L;
+
+    public UnusableDataException(String message) {
+        this(message, null);
+    }
+
+    public UnusableDataException(String message, @Nullable Throwable cause) {
+        super(message, cause);
+    }
+}
