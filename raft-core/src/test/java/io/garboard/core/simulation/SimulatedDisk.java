@@ -88,6 +88,10 @@ final class SimulatedDisk implements Disk {
         operationsToCrash = random.nextInt(operations);
     }
 
+    void cancelCrash() {
+        operationsToCrash = -1;
+    }
+
     /** Every write and force fails from now on. */
     void setFailing(boolean on) {
         failing = on;

@@ -21,6 +21,7 @@ public final class SimulationMain {
         long runNanos = 0;
         boolean traced = false;
         boolean untilCaught = false;
+        boolean selfManaged = false;
         for (int i = 0; i < arguments.length; i++) {
             switch (arguments[i]) {
                 case "--seed" -> first = Long.parseLong(arguments[++i]);
@@ -29,10 +30,14 @@ public final class SimulationMain {
                 case "--seconds" -> runNanos = TimeUnit.SECONDS.toNanos(Long.parseLong(arguments[++i]));
                 case "--trace" -> traced = true;
                 case "--until-caught" -> untilCaught = true;
+                case "--self-managed" -> selfManaged = true;
                 default -> throw new IllegalArgumentException("unknown: " + arguments[i]);
             }
         }
         long start = System.nanoTime();
+        if (selfManaged) {
+            System.exit(selfManaged(first, count, traced, untilCaught));
+        }
         if (untilCaught) {
             System.exit(untilCaught(first, count, threads));
         }
@@ -48,6 +53,21 @@ public final class SimulationMain {
             System.out.println("some of this never happened, so nothing is said about it");
         }
         System.exit(failures.isEmpty() && !idle ? 0 : 1);
+    }
+
+    private static int selfManaged(long first, int count, boolean traced, boolean untilCaught) {
+        ManagedSeeds seeds = new ManagedSeeds();
+        for (long seed = first; untilCaught && seed < first + count; seed += 2) {
+            List<String> failures = seeds.run(seed, 2, false);
+            if (!failures.isEmpty()) {
+                System.out.println("caught by " + failures.get(0));
+                return CAUGHT;
+            }
+        }
+        List<String> failures = untilCaught ? List.of() : seeds.run(first, count, traced);
+        failures.forEach(System.out::println);
+        System.out.printf("%d seeds from %d on, %d failed%n%s%n", count, first, failures.size(), seeds.counts);
+        return failures.isEmpty() ? 0 : 1;
     }
 
     private static int untilCaught(long first, int count, int threads) {
