@@ -32,6 +32,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -75,6 +76,19 @@ public final class ProxyServer {
             @Nullable MemberEncryption encryption,
             BackupRequests.@Nullable Operation backupNow,
             @Nullable ApiExtension console) {
+        this(config, loops, member, metrics, encryption, backupNow, console, null);
+    }
+
+    /** The same with a further reason not to be ready, which is empty while there is none. */
+    public ProxyServer(
+            ProxyConfig config,
+            EventLoops loops,
+            Member member,
+            MetricsRegistry metrics,
+            @Nullable MemberEncryption encryption,
+            BackupRequests.@Nullable Operation backupNow,
+            @Nullable ApiExtension console,
+            @Nullable Supplier<String> selfManagedWait) {
         this.config = config;
         MemberMeters memberMeters = new MemberMeters(metrics.meters(), member, config.versions());
         metrics.beforeScrape(memberMeters::refresh);
@@ -100,7 +114,8 @@ public final class ProxyServer {
                 config,
                 metrics,
                 new HealthMetrics(metrics.meters()),
-                encryption == null || keyring == null ? null : encryption::trouble);
+                encryption == null || keyring == null ? null : encryption::trouble,
+                selfManagedWait);
         this.timer = Executors.newSingleThreadScheduledExecutor(ProxyServer::daemon);
         this.leaderMonitor = new LeaderMonitor(member, calls);
         this.meters = metrics.meters();

@@ -5,11 +5,14 @@ import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
 import io.garboard.proxy.http.HttpAnswers;
+import io.garboard.proxy.http.HttpEndpoints;
+import io.garboard.proxy.metrics.MetricsScrape;
 import io.garboard.proxy.tls.ReloadingTls;
 import io.garboard.proxy.transport.EventLoops;
 import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
 import java.io.IOException;
 import java.util.concurrent.CompletionException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Holds the metrics URLs during long work before the member starts: alive, and not ready. */
@@ -21,9 +24,15 @@ public final class StartupProbes implements AutoCloseable {
 
     /** @param activity the reason that readiness probes are given */
     public StartupProbes(ProxyConfig config, String activity) throws IOException {
+        this(config, () -> activity, null);
+    }
+
+    /** The same with a reason that changes, and with metrics to serve. */
+    public StartupProbes(ProxyConfig config, Supplier<String> activity, @Nullable MetricsScrape metrics)
+            throws IOException {
         try {
             if (!config.metricsUrls().isEmpty()) {
-                listen(config, activity);
+                listen(config, activity, metrics);
             }
         } catch (IOException | RuntimeException e) {
             close();
@@ -31,7 +40,8 @@ public final class StartupProbes implements AutoCloseable {
         }
     }
 
-    private void listen(ProxyConfig config, String activity) throws IOException {
+    private void listen(ProxyConfig config, Supplier<String> activity, @Nullable MetricsScrape metrics)
+            throws IOException {
         ServerBuilder builder = Server.builder()
                 .workerGroup(loop.group(), false)
                 .bossGroupFactory(EventLoops::acceptor)
@@ -43,11 +53,14 @@ public final class StartupProbes implements AutoCloseable {
                     if (ctx.path().startsWith("/livez")) {
                         return HttpResponse.of("ok\n");
                     }
+                    if (metrics != null && ctx.path().equals("/metrics")) {
+                        return HttpResponse.of(HttpStatus.OK, HttpEndpoints.PROMETHEUS, metrics.scrape());
+                    }
                     // kubeadm's liveness probe before /livez.
                     if (ctx.path().equals("/health") && "true".equals(ctx.queryParam("serializable"))) {
                         return HttpResponse.of("{\"health\":\"true\",\"reason\":\"\"}");
                     }
-                    return HttpAnswers.error(HttpStatus.SERVICE_UNAVAILABLE, activity);
+                    return HttpAnswers.error(HttpStatus.SERVICE_UNAVAILABLE, activity.get());
                 });
         if (config.tls() != null
                 && config.metricsUrls().stream().anyMatch(url -> url.scheme().isTls())) {

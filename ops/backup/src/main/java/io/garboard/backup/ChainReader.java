@@ -23,7 +23,12 @@ public final class ChainReader {
      *
      * @param neededKeys the key encryption keys that its values need
      */
-    public record Result(RestorePlan plan, List<String> neededKeys) {}
+    public record Result(RestorePlan plan, EncryptionState encryption, List<String> neededKeys) {
+
+        static Result of(RestorePlan plan, EncryptionState encryption) throws IOException {
+            return new Result(plan, encryption, RestoredEncryption.neededKeys(encryption));
+        }
+    }
 
     /** Reads one plan, and leaves nothing behind if it fails. */
     @FunctionalInterface
@@ -69,7 +74,7 @@ public final class ChainReader {
             for (String warning : restore.warnings()) {
                 done = done.warning(warning);
             }
-            return new Result(done, RestoredEncryption.neededKeys(restore.restoredEncryption()));
+            return Result.of(done, restore.restoredEncryption());
         }
     }
 
@@ -87,8 +92,7 @@ public final class ChainReader {
                 }
             }
         }
-        return new Result(
-                plan, RestoredEncryption.neededKeys(RestoredEncryption.merge(List.copyOf(states), plan.revision())));
+        return Result.of(plan, RestoredEncryption.merge(List.copyOf(states), plan.revision()));
     }
 
     /** Restores into an empty engine, decrypts every value, and hashes the result as if compacted at a revision. */

@@ -81,6 +81,11 @@ public final class EncryptedStore implements BackupStore {
         return file.name().endsWith(SUFFIX);
     }
 
+    /** Whether the store has backups that {@link #list} leaves out. */
+    public boolean hasUnencryptedBackups() throws IOException {
+        return !Catalog.read(store).files().isEmpty();
+    }
+
     /** What a file needs to be read, for people. */
     public String keyOf(String name) throws IOException {
         try (InputStream file = store.open(name + SUFFIX)) {

@@ -1,5 +1,6 @@
 package io.garboard.backup;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.LongStream;
 
@@ -21,6 +22,13 @@ public record RevisionBump(long restored, long highest) {
                                 catalog.files().stream().mapToLong(BackupFile::revision),
                                 catalog.proofs().stream().mapToLong(Proof::revision))
                         .reduce(restored, Math::max));
+    }
+
+    /** The same, also beyond restored clusters that may have served clients and wrote no backup. */
+    public static RevisionBump of(Catalog catalog, List<RestoreRecord> records, long restored) {
+        long highest = of(catalog, restored).highest;
+        return new RevisionBump(
+                restored, records.stream().mapToLong(RestoreRecord::revision).reduce(highest, Math::max));
     }
 
     /** To a multiple of the margin, so that machines agree even if a few more files arrive between their restores. */

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 /** Puts etcd's HTTP endpoints on a server. Thread-safe. */
 public final class HttpEndpoints {
 
-    private static final MediaType PROMETHEUS = MediaType.parse("text/plain; version=0.0.4; charset=utf-8");
+    public static final MediaType PROMETHEUS = MediaType.parse("text/plain; version=0.0.4; charset=utf-8");
 
     /** Whoever asks again and again costs a core a few percent of its time, and not all of it. */
     private static final Executor BETWEEN_SCRAPES = CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS);
@@ -40,13 +40,16 @@ public final class HttpEndpoints {
     private final HealthMetrics healthMetrics;
     private final ReadProbe probe;
     private final @Nullable Supplier<String> encryptionTrouble;
+    private final @Nullable Supplier<String> selfManagedWait;
 
     public HttpEndpoints(
             Member member,
             ProxyConfig config,
             MetricsScrape scrape,
             HealthMetrics healthMetrics,
-            @Nullable Supplier<String> encryptionTrouble) {
+            @Nullable Supplier<String> encryptionTrouble,
+            @Nullable Supplier<String> selfManagedWait) {
+        this.selfManagedWait = selfManagedWait;
         this.encryptionTrouble = encryptionTrouble;
         this.member = member;
         this.versions = config.versions();
@@ -93,6 +96,10 @@ public final class HttpEndpoints {
         if (trouble != null) {
             // Everything but secrets is served without keys: a reason to tell, none to take the member out.
             ready.add(new HealthCheck("encryption", () -> CompletableFuture.completedFuture(trouble.get()), true));
+        }
+        Supplier<String> wait = selfManagedWait;
+        if (wait != null) {
+            ready.add(new HealthCheck("self_managed", () -> CompletableFuture.completedFuture(wait.get())));
         }
         addChecks(services, "readyz", ready);
         return services;

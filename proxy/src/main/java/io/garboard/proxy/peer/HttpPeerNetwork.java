@@ -9,6 +9,7 @@ import io.garboard.core.peer.PeerHandler;
 import io.garboard.core.peer.PeerNetwork;
 import io.garboard.core.peer.SnapshotCallback;
 import io.garboard.core.peer.SnapshotFile;
+import io.garboard.core.peer.wire.ManagedStatus;
 import io.garboard.core.peer.wire.PeerRequest;
 import io.garboard.core.raft.Message;
 import io.garboard.proxy.tls.PeerTls;
@@ -21,6 +22,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,6 +42,7 @@ public final class HttpPeerNetwork implements PeerNetwork {
 
     private final PeerConfig config;
     private final @Nullable PeerTls tls;
+    private final Supplier<@Nullable ManagedStatus> status;
     private final PeerMetrics metrics;
     private final PeerClients clients;
     private final ExecutorService blocking;
@@ -54,6 +57,13 @@ public final class HttpPeerNetwork implements PeerNetwork {
      * @throws IOException if a TLS file cannot be read or used; the message names it
      */
     public HttpPeerNetwork(PeerConfig config, MeterRegistry meters) throws IOException {
+        this(config, meters, () -> null);
+    }
+
+    /** The same for a self-managed member, whose status is null until it may be told. */
+    public HttpPeerNetwork(PeerConfig config, MeterRegistry meters, Supplier<@Nullable ManagedStatus> status)
+            throws IOException {
+        this.status = status;
         this.config = config;
         this.tls = config.tls() == null ? null : new PeerTls(config.tls());
         if (tls != null) {
@@ -86,10 +96,11 @@ public final class HttpPeerNetwork implements PeerNetwork {
         PeerContext context =
                 new PeerContext(config, handler, metrics, clients, clients.loop(), blocking, new SplittableRandom());
         PeerLinks links = new PeerLinks(context);
-        PeerListeners opened = new PeerListeners(context, tls);
+        PeerServices services = new PeerServices(context, status);
+        PeerListeners opened = new PeerListeners(config, tls, blocking, services::install);
         listeners = opened;
         running = new Running(
-                links, new PeerCalls(context, links), new OutboundSnapshots(context, links), opened.streams());
+                links, new PeerCalls(context, links), new OutboundSnapshots(context, links), services.streams());
         opened.open();
         if (tls != null) {
             var unused = tls.checkPeriodically(timer);

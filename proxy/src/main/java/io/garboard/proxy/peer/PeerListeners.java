@@ -1,23 +1,11 @@
 package io.garboard.proxy.peer;
 
-import com.linecorp.armeria.common.HttpData;
-import com.linecorp.armeria.common.HttpMethod;
-import com.linecorp.armeria.common.HttpRequest;
-import com.linecorp.armeria.common.HttpResponse;
-import com.linecorp.armeria.common.HttpStatus;
-import com.linecorp.armeria.common.MediaType;
-import com.linecorp.armeria.common.ResponseHeaders;
-import com.linecorp.armeria.common.ResponseHeadersBuilder;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
 import io.garboard.client.ListenUrl;
-import io.garboard.core.membership.ClusterMemberJson;
-import io.garboard.core.peer.PeerProgress;
 import io.garboard.proxy.ConnectionLimits;
 import io.garboard.proxy.Keepalive;
 import io.garboard.proxy.ListenerPorts;
-import io.garboard.proxy.http.HttpAnswers;
-import io.garboard.proxy.http.VersionAnswer;
 import io.garboard.proxy.tls.PeerTls;
 import io.garboard.proxy.transport.ConnectionGuard;
 import io.garboard.proxy.transport.EventLoops;
@@ -30,6 +18,8 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,7 +33,6 @@ final class PeerListeners {
     private static final int FRAME_BYTES = 1 << 20;
     private static final int STREAM_WINDOW_BYTES = 4 << 20;
     private static final int CONNECTION_WINDOW_BYTES = 16 << 20;
-    private static final int MAX_CALL_BYTES = 16 << 20;
 
     /** Each member has a connection for each kind of stream, one for calls and one for snapshots, and may come anew. */
     private static final int MAX_CONNECTIONS = 128;
@@ -53,25 +42,25 @@ final class PeerListeners {
     private static final int MAX_STREAMS = 10_000;
     private static final int MAX_HEADER_BYTES = 1 << 16;
 
-    private final PeerContext context;
+    private final PeerConfig config;
     private final @Nullable PeerTls tls;
-    private final StreamService streams;
-    private final Handshake handshake;
+    private final Executor blocking;
+    private final Consumer<ServerBuilder> services;
     private final OpenConnections openConnections =
             new OpenConnections(ConnectionLimits.DEFAULT.withMaxConnections(MAX_CONNECTIONS));
     private final EventLoops eventLoops = new EventLoops(THREADS, "garboard-peer-server");
     private @Nullable Server server;
     private List<ListenUrl> urls = List.of();
 
-    PeerListeners(PeerContext context, @Nullable PeerTls tls) {
-        this.context = context;
+    PeerListeners(PeerConfig config, @Nullable PeerTls tls, Executor blocking, Consumer<ServerBuilder> services) {
+        this.config = config;
         this.tls = tls;
-        this.handshake = new Handshake(context.config(), context.handler());
-        this.streams = new StreamService(context, handshake);
+        this.blocking = blocking;
+        this.services = services;
     }
 
     void open() throws IOException {
-        List<ListenUrl> wanted = context.config().listenUrls();
+        List<ListenUrl> wanted = config.listenUrls();
         if (wanted.isEmpty()) {
             return;
         }
@@ -116,63 +105,21 @@ final class PeerListeners {
         if (tls != null && wanted.stream().anyMatch(url -> url.scheme().isTls())) {
             tls.configure(builder);
         }
-        if (context.config().reusePort()) {
+        if (config.reusePort()) {
             SocketOptions.reusePort(builder);
         }
         ListenerPorts.add(wanted, builder);
-        services(builder);
-        return builder.build();
-    }
-
-    private void services(ServerBuilder builder) {
-        for (StreamKind kind : StreamKind.values()) {
-            builder.service(kind.path(), streams.of(kind));
-        }
-        builder.route()
-                .path(PeerProtocol.CALL)
-                .maxRequestLength(MAX_CALL_BYTES)
-                .build(new CallService(context, handshake));
-        builder.service(PeerProtocol.SNAPSHOT, new SnapshotService(context, handshake));
-        builder.service(PeerProtocol.MEMBERS, (ctx, req) -> members(req));
-        builder.service(PeerProtocol.VERSION_PATH, (ctx, req) -> version(req));
-        builder.serviceUnder("/", (ctx, req) -> HttpAnswers.error(HttpStatus.NOT_FOUND, "404 page not found"));
-        var security = context.config().tls();
+        services.accept(builder);
+        var security = config.tls();
         if (security != null && security.verifyClientAddresses()) {
-            builder.decorator(delegate -> new ClientAddressCheck(delegate, context.blocking()));
+            builder.decorator(delegate -> new ClientAddressCheck(delegate, blocking));
         }
-    }
-
-    /** What etcd's peer port answers over plain HTTP: the members, and below the version. */
-    private HttpResponse members(HttpRequest request) {
-        if (request.method() != HttpMethod.GET) {
-            return HttpAnswers.methodNotAllowed(HttpMethod.GET);
-        }
-        ResponseHeadersBuilder headers = ResponseHeaders.builder(HttpStatus.OK)
-                .contentType(MediaType.JSON)
-                .add(PeerProtocol.CLUSTER_ID, Long.toHexString(context.config().clusterId()));
-        PeerProgress progress = context.handler().progress();
-        if (progress != null) {
-            ProgressHeader.write(progress, headers);
-        }
-        return HttpResponse.of(
-                headers.build(),
-                HttpData.wrap(ClusterMemberJson.encodeList(context.handler().clusterMembers())));
-    }
-
-    private HttpResponse version(HttpRequest request) {
-        return request.method() == HttpMethod.GET
-                ? VersionAnswer.of(
-                        context.config().versions(), context.handler().clusterVersion())
-                : HttpAnswers.methodNotAllowed(HttpMethod.GET);
+        return builder.build();
     }
 
     /** With the ports that the system chose. */
     List<ListenUrl> urls() {
         return urls;
-    }
-
-    StreamService streams() {
-        return streams;
     }
 
     void close() {

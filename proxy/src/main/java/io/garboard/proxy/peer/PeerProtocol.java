@@ -27,6 +27,8 @@ final class PeerProtocol {
     static final String MESSAGES = BASE + "messages/";
     static final String CALL = BASE + "call";
     static final String SNAPSHOT = BASE + "snapshot";
+    /** A {@code ManagedStatus}. Needs no handshake: the caller may have no cluster yet. */
+    static final String STATUS = BASE + "status";
 
     static final AsciiString VERSION_HEADER = AsciiString.cached("garboard-protocol");
     static final AsciiString CLUSTER = AsciiString.cached("garboard-cluster");

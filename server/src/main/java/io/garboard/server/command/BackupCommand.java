@@ -11,6 +11,7 @@ import io.garboard.backup.Catalog;
 import io.garboard.backup.ChainReader;
 import io.garboard.backup.EncryptedStore;
 import io.garboard.backup.RestorePlan;
+import io.garboard.backup.RestoreRecord;
 import io.garboard.backup.RestoreTarget;
 import io.garboard.backup.RevisionBump;
 import io.garboard.backup.TimelineLink;
@@ -31,7 +32,10 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
 
 /** {@code garboard backup …}: what is in a store that servers keep up to date with {@code --backup-config}. */
 @Command(name = "backup", description = "List, verify and restore automatic backups.")
@@ -46,10 +50,13 @@ final class BackupCommand {
         @Option(
                 names = "--backup-config",
                 paramLabel = "FILE",
-                required = true,
-                description = "The server's backup config, which names the store.")
+                description =
+                        "The server's backup config, which names the store. Required, unless a restore's --config-file names it.")
+        private @Nullable Path config;
+
+        @Spec(Spec.Target.MIXEE)
         @SuppressWarnings("NullAway.Init") // picocli sets it
-        private Path config;
+        private CommandSpec spec;
 
         @Option(
                 names = "--cluster",
@@ -88,7 +95,7 @@ final class BackupCommand {
             return timeline == null ? catalog.heads() : List.of(catalog.find(timeline));
         }
 
-        private BackupConfig read(BackupProviders providers) throws IOException {
+        private static BackupConfig read(Path config, BackupProviders providers) throws IOException {
             try {
                 return BackupConfig.read(config, providers);
             } catch (IOException e) {
@@ -98,9 +105,17 @@ final class BackupCommand {
         }
 
         BackupStore open(@Nullable Path pluginDir) throws IOException {
+            return open(pluginDir, null);
+        }
+
+        BackupStore open(@Nullable Path pluginDir, @Nullable Path membersConfig) throws IOException {
+            Path file = config == null ? membersConfig : config;
+            if (file == null) {
+                throw new ParameterException(spec.commandLine(), "Missing required option: '--backup-config=FILE'");
+            }
             try {
                 BackupProviders providers = OtherProviders.backups(pluginDir);
-                return providers.open(read(providers));
+                return providers.open(read(file, providers));
             } catch (ConfigException e) {
                 throw new IOException(e.getMessage(), e);
             }
@@ -245,7 +260,8 @@ final class BackupCommand {
         if (revision < 0 || (revision > 0 && time != null)) {
             throw output.misuse("give either --to or --to-revision, which is above 0");
         }
-        try (BackupStore store = flags.open(member.config().pluginDir())) {
+        try (BackupStore store =
+                flags.open(member.config().pluginDir(), member.config().backupConfig())) {
             Catalog catalog = Catalog.read(store);
             RestoreTarget target = time != null
                     ? new RestoreTarget.AtTime(instant(time, output))
@@ -255,7 +271,7 @@ final class BackupCommand {
                     + Long.toHexString(plan.end().history().clusterId()) + " from "
                     + plan.chain().size() + " files, as of " + plan.end().time() + ", timeline "
                     + plan.history().timeline());
-            RevisionBump needed = RevisionBump.of(catalog, plan.revision());
+            RevisionBump needed = RevisionBump.of(catalog, RestoreRecord.read(store), plan.revision());
             long bump = given.orElseGet(needed::auto);
             ChainReader.Result result;
             try (Progress progress = output.progress("to restore")) {
@@ -265,8 +281,8 @@ final class BackupCommand {
             needed.warning(bump).ifPresent(output::warn);
             long restored = plan.revision() + bump;
             output.result(
-                    "restored into " + member.dataDir + ": revision=" + restored,
-                    BackupJson.of(result).put("dataDir", member.dataDir).put("revision", restored));
+                    "restored into " + member.dataDir() + ": revision=" + restored,
+                    BackupJson.of(result).put("dataDir", member.dataDir()).put("revision", restored));
         }
     }
 

@@ -52,7 +52,8 @@ public final class Commands implements Runnable {
                 .addSubcommand(new KeyringCommand())
                 .addSubcommand(new MigrateCommand())
                 .addSubcommand(new SpaceCommand())
-                .addSubcommand(new TopCommand());
+                .addSubcommand(new TopCommand())
+                .addSubcommand(new CreateSecretsCommand(environment));
         // Behind the others, so that the list begins with what matters most.
         commands.getCommandSpec().addMethodSubcommands();
         // These are handed on to all subcommands that are there by now.

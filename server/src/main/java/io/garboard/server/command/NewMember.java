@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /** What the new member is to be; each is a flag of the server, which knows its default. */
@@ -20,8 +21,17 @@ final class NewMember {
     @SuppressWarnings("NullAway.Init") // picocli sets it
     private CommandSpec spec;
 
-    @Option(names = "--data-dir", paramLabel = "DIR", required = true, description = "The data directory to create.")
-    String dataDir = "";
+    @Option(
+            names = "--data-dir",
+            paramLabel = "DIR",
+            description = "The data directory to create. Required without --config-file.")
+    private String dataDir = "";
+
+    @Option(
+            names = "--config-file",
+            paramLabel = "FILE",
+            description = "The member's config file, instead of the flags that describe the member and its cluster.")
+    private String configFile = "";
 
     @Option(names = "--wal-dir", paramLabel = "DIR", description = "The WAL directory, if not in the data directory.")
     private String walDir = "";
@@ -87,11 +97,31 @@ final class NewMember {
 
     /** As the member's first start would have it. */
     ServerConfig config() throws IOException {
+        if (configFile.isEmpty() && dataDir.isEmpty()) {
+            throw new ParameterException(
+                    spec.commandLine(), "Missing required option: '--data-dir=DIR' or '--config-file=FILE'");
+        }
+        if (!configFile.isEmpty() && !flags().isEmpty()) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    flags().get(0).replaceFirst("=.*", "") + " cannot be used with --config-file: set it in that file");
+        }
         try {
-            return ConfigLoader.validate(ConfigLoader.parse(flags(), backendVariables()));
+            List<String> flags = configFile.isEmpty() ? flags() : List.of("--config-file=" + configFile);
+            ServerConfig config = ConfigLoader.validate(ConfigLoader.parse(flags, backendVariables()));
+            if (config.selfManaged() != null && config.selfManaged().file() != null) {
+                throw new ConfigException(
+                        "the members are in a cluster-file: set restore there, and they restore themselves");
+            }
+            return config;
         } catch (FlagException | ConfigException e) {
             throw new IOException(e.getMessage(), e);
         }
+    }
+
+    /** As the user wrote it. */
+    String dataDir() throws IOException {
+        return dataDir.isEmpty() ? config().dataDir().toString() : dataDir;
     }
 
     /** The server's variables for its backend. A flag overrides its variable, and --backend the options as well. */

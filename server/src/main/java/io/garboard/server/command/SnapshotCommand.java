@@ -144,10 +144,10 @@ final class SnapshotCommand {
                     member.config(), file, new Restoration.Options(skipHashCheck, bump), progress::left, output::warn);
         }
         output.result(
-                "restored " + file + " into " + member.dataDir + ": revision=" + revision,
+                "restored " + file + " into " + member.dataDir() + ": revision=" + revision,
                 Output.object()
                         .put("file", file.toString())
-                        .put("dataDir", member.dataDir)
+                        .put("dataDir", member.dataDir())
                         .put("revision", revision));
     }
 

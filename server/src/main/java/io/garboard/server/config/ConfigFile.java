@@ -17,6 +17,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import org.snakeyaml.engine.v2.nodes.MappingNode;
 import org.snakeyaml.engine.v2.nodes.Node;
 import org.snakeyaml.engine.v2.nodes.NodeTuple;
@@ -40,6 +42,15 @@ final class ConfigFile {
 
     /** Reads {@code file}; adds to {@code warnings} what it does not know. */
     static FlagValues read(Path file, List<String> warnings) throws ConfigException {
+        return read(file, warnings, true);
+    }
+
+    /** The same for a file that holds only some keys, and says nothing of the data directory. */
+    static FlagValues readPart(Path file, List<String> warnings) throws ConfigException {
+        return read(file, warnings, false);
+    }
+
+    private static FlagValues read(Path file, List<String> warnings, boolean whole) throws ConfigException {
         String text;
         try {
             text = TextFiles.read(file);
@@ -47,11 +58,11 @@ final class ConfigFile {
             throw new ConfigException("cannot read configuration file " + file + ": " + e.getMessage(), e);
         }
         ConfigFile reader = new ConfigFile(file, warnings);
-        reader.readAll(text);
+        reader.readAll(text, whole);
         return reader.values.build();
     }
 
-    private void readAll(String text) throws ConfigException {
+    private void readAll(String text, boolean whole) throws ConfigException {
         YamlDocument document;
         try {
             document = new YamlDocument(text, file.toString());
@@ -71,7 +82,9 @@ final class ConfigFile {
                 readSection(key, section, field.getValueNode());
             }
         }
-        refuseMovedData(document, values.build(), Path.of(""));
+        if (whole) {
+            refuseMovedData(document, values.build(), Path.of(""));
+        }
     }
 
     /** 682fa369 ignores merge keys and other cases. If one of them now names the data directory, the member would start empty. */
@@ -97,6 +110,12 @@ final class ConfigFile {
         for (NodeTuple field : fields(content, name)) {
             String key = YamlDocument.key(field);
             String path = name + "." + key;
+            // Without its misspelt time, a restore would go to the newest state.
+            if (!section.containsKey(lower(key))
+                    && Set.of("restore", "continue-from").contains(lower(name))) {
+                throw new ConfigException(
+                        "unknown key " + path + " in " + file + ": expected one of " + new TreeSet<>(section.keySet()));
+            }
             readFlag(section.getOrDefault(lower(key), lower(path)), path, field.getValueNode());
         }
     }

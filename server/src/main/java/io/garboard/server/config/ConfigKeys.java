@@ -62,6 +62,18 @@ final class ConfigKeys {
                     "peer-cert-allowed-hostname"),
             "socket-options",
             Map.of("reuse-port", "socket-reuse-port", "reuse-address", "socket-reuse-address"),
+            "restore",
+            Map.of(
+                    "id",
+                    "restore-id",
+                    "to",
+                    "restore-to",
+                    "to-revision",
+                    "restore-to-revision",
+                    "timeline",
+                    "restore-timeline"),
+            "continue-from",
+            Map.of("id", "continue-from-id", "member", "continue-from-member"),
             "discovery-config",
             Map.of("endpoints", "discovery-endpoints", "token", "discovery-token"));
 

@@ -100,15 +100,19 @@ public final class ConfigLoader {
         FeatureGates gates = FeatureGates.parse(String.join(",", flags.strings("feature-gates")));
         Path dataDir = dataDir(flags);
         try {
+            CoreFlags core = new CoreFlags(flags, gates, warnings);
+            ProxyFlags proxy = new ProxyFlags(flags, parsed.shownArguments(), dataDir, warnings);
+            InitialCluster cluster = InitialCluster.of(flags);
             return new ServerConfig(
                     dataDir,
                     flags.path("wal-dir"),
                     flags.string("backend"),
                     flags.isExplicit("backend"),
                     flags.path("plugin-dir"),
-                    new CoreFlags(flags, gates, warnings),
-                    new ProxyFlags(flags, parsed.shownArguments(), dataDir, warnings),
-                    InitialCluster.of(flags),
+                    core,
+                    proxy,
+                    cluster,
+                    SelfManagedFlags.of(flags, cluster, proxy.peerTls()),
                     gates.isEnabled(Gate.InitialCorruptCheck),
                     flags.path("encryption-config"),
                     flags.path("backup-config"),

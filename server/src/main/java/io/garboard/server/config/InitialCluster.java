@@ -58,6 +58,11 @@ public record InitialCluster(
                 flags.string("initial-cluster-token"));
     }
 
+    /** The same member with another {@code --initial-cluster}. */
+    InitialCluster withMembers(String text) throws ConfigException {
+        return new InitialCluster(name, parse(text), advertisedPeerUrls, existing, token);
+    }
+
     private static Map<String, List<String>> parse(String text) throws ConfigException {
         Map<String, List<String>> members = new LinkedHashMap<>();
         for (String entry : text.split(",", -1)) {

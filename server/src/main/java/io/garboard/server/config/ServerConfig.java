@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param backend the name of the storage engine's provider
  * @param backendNamed whether the operator chose it; otherwise existing data keeps its backend
  * @param pluginDir where further providers are looked for
+ * @param selfManaged null without {@code --self-managed}
  * @param initialCorruptCheck whether the data is compared with the other members' before clients are served
  * @param encryptionConfig the file that says what is encrypted and how; null for none
  * @param backupConfig the file that says where backups are kept; null for none
@@ -26,6 +27,7 @@ public record ServerConfig(
         CoreFlags core,
         ProxyFlags proxy,
         InitialCluster initialCluster,
+        @Nullable SelfManagedFlags selfManaged,
         boolean initialCorruptCheck,
         @Nullable Path encryptionConfig,
         @Nullable Path backupConfig,

@@ -315,13 +315,37 @@ public final class ServerFlags {
                 STRING,
                 "default=http://localhost:2380",
                 "Members at bootstrap as NAME=URL,…; by default only this one. Ignored once the data"
-                        + " directory is initialized.");
+                        + " directory is initialized, unless --self-managed is set.");
         flag(
                 "initial-cluster-state",
                 STRING,
                 "new",
                 "new, or existing to join a cluster. Ignored once the data directory is initialized.");
         flag("initial-cluster-token", STRING, "etcd-cluster", "Bootstrap token that makes the cluster ID unique.");
+        flag(
+                "self-managed",
+                BOOL,
+                "false",
+                "Form, replace, resize and restore the cluster without an operator; --initial-cluster is then the wanted members at every start.");
+        flag(
+                "cluster-file",
+                STRING,
+                "",
+                "A file with initial-cluster, restore and continue-from, followed while a self-managed member runs.");
+        flag(
+                "restore-id",
+                STRING,
+                "",
+                "Restore a self-managed cluster from its backups, once for each name given here.");
+        flag("restore-to", STRING, "", "The time to restore, such as 2026-12-17T09:30:00Z. Default: the latest.");
+        flag("restore-to-revision", UINT, "0", "The revision to restore, instead of a time.");
+        flag("restore-timeline", STRING, "", "The history to restore, if the store has several.");
+        flag(
+                "continue-from-id",
+                STRING,
+                "",
+                "Continue a self-managed cluster that has lost its quorum, once for each name given here.");
+        flag("continue-from-member", STRING, "", "The member whose data it continues with.");
         flag("advertise-client-urls", URLS, "http://localhost:2379", "URLs at which clients reach this member.");
         flag("strict-reconfig-check", BOOL, "true", "Reject membership changes that would lose quorum.");
         flag("pre-vote", BOOL, "true", "Run a Raft pre-vote before increasing the term.");

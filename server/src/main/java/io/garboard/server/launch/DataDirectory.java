@@ -213,7 +213,7 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    private static void deleteAll(Path directory) throws IOException {
+    static void deleteAll(Path directory) throws IOException {
         if (Files.isDirectory(directory)) {
             try (Stream<Path> files = Files.walk(directory)) {
                 for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
@@ -252,7 +252,7 @@ public final class DataDirectory implements AutoCloseable {
         return lock;
     }
 
-    private static void createOwnerOnly(Path directory) throws IOException {
+    static void createOwnerOnly(Path directory) throws IOException {
         if (!Files.isDirectory(directory)) {
             Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(OWNER_ONLY));
             return;

@@ -18,5 +18,8 @@ public final class ExitCode {
     /** Halted because going on could have lost or damaged data. */
     public static final int HALTED = 70;
 
+    /** A self-managed member has something to do at its next start. */
+    public static final int RESTART = 75;
+
     private ExitCode() {}
 }

@@ -70,7 +70,12 @@ public final class ServerProcess {
                     .addKeyValue("version", Version.current().garboard())
                     .addKeyValue("java", Runtime.version())
                     .log("starting");
-            RunningServer server = assembly.start(config, data, backend, faults, shutdown::removed);
+            RunningServer server = assembly.start(
+                    config,
+                    data,
+                    backend,
+                    faults,
+                    config.selfManaged() == null ? shutdown::removed : shutdown::restart);
             shutdown.running(server, data);
             announcement.ready(server.clientUrls(), "backend " + backend.name() + ", data in " + config.dataDir());
             return server;

@@ -45,10 +45,20 @@ final class Shutdown {
 
     /** The member does not belong to its cluster any more. Any thread; returns at once. */
     void removed(String reason) {
-        exitCode = ExitCode.REMOVED;
         log.error("stopping: {}. To rejoin, add the member again and start it with an empty data directory", reason);
+        exit(ExitCode.REMOVED);
+    }
+
+    /** A self-managed member needs its supervisor to start it again. Any thread; returns at once. */
+    void restart(String reason) {
+        log.warn("stopping, to be restarted: {}", reason);
+        exit(ExitCode.RESTART);
+    }
+
+    private void exit(int code) {
+        exitCode = code;
         // The hook does the rest; the thread that calls this is one that the hook waits for.
-        Thread exit = new Thread(() -> Runtime.getRuntime().exit(ExitCode.REMOVED), "exit");
+        Thread exit = new Thread(() -> Runtime.getRuntime().exit(code), "exit");
         exit.setDaemon(true);
         exit.start();
     }

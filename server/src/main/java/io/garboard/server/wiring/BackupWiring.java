@@ -60,6 +60,12 @@ final class BackupWiring implements AutoCloseable {
         }
     }
 
+    /** Null without a configuration. */
+    @Nullable
+    BackupStore store() {
+        return store;
+    }
+
     /** Begins to save. A store that is down keeps nobody from starting. */
     void start(
             ServerConfig config,

@@ -28,12 +28,17 @@ final class ClusterBootstrap implements Bootstrap.InitialFlags {
     private final InitialCluster cluster;
 
     ClusterBootstrap(ServerConfig config) {
-        this.rules = config.core().cluster();
+        this(config, config.core().cluster());
+    }
+
+    private ClusterBootstrap(ServerConfig config, ClusterSettings rules) {
+        this.rules = rules;
         this.cluster = config.initialCluster();
     }
 
-    static Bootstrap.Result of(ServerConfig config, DataDirectory data, PeerDirectory directory) throws StartException {
-        ClusterBootstrap flags = new ClusterBootstrap(config);
+    static Bootstrap.Result of(ServerConfig config, ClusterSettings rules, DataDirectory data, PeerDirectory directory)
+            throws StartException {
+        ClusterBootstrap flags = new ClusterBootstrap(config, rules);
         try {
             return Bootstrap.run(flags.rules, flags, new MarkerFiles(new FileDisk(), data.wal()), directory);
         } catch (IOException e) {

@@ -1,11 +1,13 @@
 package io.garboard.server.wiring;
 
+import io.garboard.core.selfmanaged.MemberData;
 import io.garboard.proxy.StartTimeoutExtension;
 import io.garboard.proxy.StartupProbes;
 import io.garboard.proxy.WarmUp;
 import io.garboard.server.config.ConfigException;
 import io.garboard.server.config.ServerConfig;
 import io.garboard.server.launch.DataDirectory;
+import io.garboard.server.launch.DirectoryVolume;
 import io.garboard.server.launch.ServerAssembly.Prepared;
 import io.garboard.server.launch.StartException;
 import io.garboard.server.logging.ErrorText;
@@ -36,6 +38,7 @@ final class DataPreparation {
             }
             etcd.warnOfEtcdsFiles();
             data = DataDirectory.open(config.dataDir(), config.walDir());
+            finishReplacement(config, data);
             StateMachineStorageProvider current = BackendChoice.current(data, catalog);
             if (current != null && !config.backendNamed()) {
                 return new Prepared(data, current);
@@ -54,6 +57,16 @@ final class DataPreparation {
                 data.close();
             }
             throw new StartException(ErrorText.of(e), e);
+        }
+    }
+
+    private static void finishReplacement(ServerConfig config, DataDirectory data) throws IOException {
+        DirectoryVolume volume = new DirectoryVolume(data);
+        if (config.selfManaged() != null) {
+            new MemberData(volume).recover();
+        } else if (MemberData.isInterrupted(volume.root())) {
+            throw new IOException("a self-managed member was replacing the data in " + data.root()
+                    + ": start it with --self-managed again, or move that directory aside");
         }
     }
 

@@ -18,6 +18,7 @@ import io.garboard.proxy.encryption.EncryptionMeters;
 import io.garboard.proxy.encryption.MeteredKeyService;
 import io.garboard.proxy.metrics.MetricsRegistry;
 import io.garboard.server.config.ConfigException;
+import io.garboard.server.config.ServerConfig;
 import io.garboard.server.launch.StartException;
 import io.garboard.server.plugin.OtherProviders;
 import io.garboard.spi.encryption.KeyEncryptionService;
@@ -88,6 +89,29 @@ final class EncryptionWiring implements AutoCloseable {
             }
         } catch (InvalidConfigException | KeyServiceException e) {
             throw new IOException("--encryption-config: " + e.getMessage(), e);
+        }
+    }
+
+    /** Fails unless the member's key service unwraps the keyring of a restored state. */
+    static void checkKeys(EncryptionState state, List<String> neededKeys, ServerConfig server) throws IOException {
+        if (neededKeys.isEmpty()) {
+            return;
+        }
+        try {
+            KeyServiceCatalog catalog = keyServices(server.encryptionConfig(), server.pluginDir());
+            EncryptionConfig config = read(server.encryptionConfig(), catalog);
+            if (config == null) {
+                throw new IOException(
+                        "its values are encrypted: set --encryption-config with " + String.join(" and ", neededKeys));
+            }
+            try (KeyEncryptionService service = catalog.open(config.keyService())) {
+                var unused = StateDecryption.of(
+                        state,
+                        new KeyringEditor(
+                                config.keyService().provider(), service, new SecureRandom(), InstantSource.system()));
+            }
+        } catch (StartException | KeyServiceException e) {
+            throw new IOException(e.getMessage(), e);
         }
     }
 

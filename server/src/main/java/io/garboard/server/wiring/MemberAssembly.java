@@ -2,32 +2,22 @@ package io.garboard.server.wiring;
 
 import io.garboard.client.ListenUrl;
 import io.garboard.console.ConsoleService;
-import io.garboard.core.member.Bootstrap;
-import io.garboard.core.member.MemberConfig;
-import io.garboard.core.member.MemberEnvironment;
-import io.garboard.core.member.MemberObservers;
-import io.garboard.core.member.MemberStorage;
 import io.garboard.core.member.RaftMember;
 import io.garboard.core.member.RemovalListener;
 import io.garboard.core.node.FaultHandler;
-import io.garboard.core.service.MemberSoftware;
-import io.garboard.core.snapshot.EngineDirectories;
 import io.garboard.encryption.config.EncryptionConfig;
 import io.garboard.encryption.config.KeyServiceCatalog;
 import io.garboard.proxy.ProxyServer;
 import io.garboard.proxy.WarmUp;
-import io.garboard.proxy.metrics.Durations.Kind;
 import io.garboard.proxy.metrics.MetricsRegistry;
-import io.garboard.proxy.peer.HttpPeerNetwork;
 import io.garboard.proxy.peer.RemoteMembers;
 import io.garboard.proxy.transport.EventLoops;
 import io.garboard.server.config.ConfigException;
-import io.garboard.server.config.FeatureGates.Gate;
+import io.garboard.server.config.SelfManagedFlags;
 import io.garboard.server.config.ServerConfig;
 import io.garboard.server.launch.DataDirectory;
 import io.garboard.server.launch.ServerAssembly;
 import io.garboard.server.launch.StartException;
-import io.garboard.server.launch.Version;
 import io.garboard.spi.storage.StateMachineStorageProvider;
 import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
@@ -83,16 +73,12 @@ public final class MemberAssembly implements ServerAssembly {
         KeyServiceCatalog keyServices = EncryptionWiring.keyServices(config.encryptionConfig(), config.pluginDir());
         EncryptionConfig encryptionConfig = EncryptionWiring.read(config.encryptionConfig(), keyServices);
         BackupWiring backup = BackupWiring.open(config.backupConfig(), config.pluginDir());
-        // Meanwhile the network library is loaded, which nothing of this needs.
-        MemberStorage storage = openStorage(config, data, backend);
-        awaitNetworkLibrary(storage);
-        MetricsRegistry metrics = new MetricsRegistry();
-        for (Gate gate : Gate.values()) {
-            boolean enabled = config.core().gates().isEnabled(gate);
-            metrics.featureGate(gate.name(), gate.stage(), enabled);
-        }
-        MemberSoftware software = new MemberSoftware(Version.current().garboard(), backend.name());
-        RaftMember member = startMember(config, data, storage, software, metrics, faults, removal);
+        MemberStarter starter = new MemberStarter(config, data, backend, warmUp, faults);
+        SelfManagedFlags flags = config.selfManaged();
+        SelfManagement managed = flags == null ? null : new SelfManagement(starter, flags, backup.store(), removal);
+        MemberStarter.Started started = managed == null ? starter.start(removal) : managed.start();
+        RaftMember member = started.member();
+        MetricsRegistry metrics = started.metrics();
         ProxyServer proxy = null;
         EncryptionWiring encryption = null;
         ConsoleService console = new ConsoleService(member, metrics::value, backup::state, InstantSource.system());
@@ -105,95 +91,28 @@ public final class MemberAssembly implements ServerAssembly {
                     metrics,
                     encryption.encryption(),
                     backup::now,
-                    new ConsoleMethods(console));
+                    new ConsoleMethods(console),
+                    managed == null ? null : managed::readiness);
             // Probes must find a member that waits for a majority, however long that takes.
             proxy.startMetrics();
+            if (managed != null) {
+                managed.awaitServing();
+            }
             awaitReady(member);
             if (config.initialCorruptCheck()) {
                 compareData(member);
             }
             proxy.start();
             backup.start(config, data, backend, member, encryption, metrics);
-            return new AssembledServer(proxy, member, encryption, backup, console);
+            return new AssembledServer(managed, proxy, member, encryption, backup, console);
         } catch (IOException | IllegalArgumentException e) {
             console.close();
-            closeAfter(e, proxy, backup, encryption, member);
+            closeAfter(e, managed, proxy, backup, encryption, member);
             throw new StartException(String.valueOf(e.getMessage()), e);
         } catch (StartException | InterruptedException | RuntimeException e) {
             console.close();
-            closeAfter(e, proxy, backup, encryption, member);
+            closeAfter(e, managed, proxy, backup, encryption, member);
             throw e;
-        }
-    }
-
-    private static MemberStorage openStorage(
-            ServerConfig config, DataDirectory data, StateMachineStorageProvider backend) throws StartException {
-        EngineDirectories engines = new EngineDirectories(
-                directory -> backend.open(config.core().storage(directory)), data.storage(), data.snapshots());
-        try {
-            return MemberStorage.open(
-                    engines,
-                    MemberEnvironment.system().disk(),
-                    data.snapshots(),
-                    config.core().dropsDamagedRows());
-        } catch (StorageException | IOException | IllegalArgumentException e) {
-            throw new StartException(String.valueOf(e.getMessage()), e);
-        }
-    }
-
-    private void awaitNetworkLibrary(MemberStorage storage) throws InterruptedException {
-        try {
-            warmUp.await();
-        } catch (InterruptedException e) {
-            closeAfter(e, storage);
-            throw e;
-        }
-    }
-
-    private static RaftMember startMember(
-            ServerConfig config,
-            DataDirectory data,
-            MemberStorage storage,
-            MemberSoftware software,
-            MetricsRegistry metrics,
-            FaultHandler faults,
-            RemovalListener removal)
-            throws StartException {
-        MemberConfig memberConfig;
-        HttpPeerNetwork network;
-        try {
-            config.proxy().generateCertificates();
-            RemoteMembers remotes = new RemoteMembers(config.proxy().peerTls());
-            Bootstrap.Result bootstrapped = ClusterBootstrap.of(config, data, remotes);
-            if (bootstrapped.settings().forceNew()) {
-                data.beginHistory();
-            } else if (!bootstrapped.settings().remotes().isEmpty()) {
-                data.continueHistory();
-            }
-            memberConfig = config.core().member(bootstrapped.identity(), bootstrapped.settings(), data.wal());
-            network = new HttpPeerNetwork(config.proxy().peers(bootstrapped.identity()), metrics.meters());
-        } catch (IOException | IllegalArgumentException e) {
-            closeAfter(e, storage);
-            throw new StartException(String.valueOf(e.getMessage()), e);
-        } catch (StartException | RuntimeException e) {
-            closeAfter(e, storage);
-            throw e;
-        }
-        try {
-            // From here on the storage is the member's, which closes it if it cannot start.
-            return RaftMember.start(
-                    memberConfig,
-                    MemberEnvironment.system().with(network, removal).running(software),
-                    storage,
-                    config.core().compaction(),
-                    new MemberObservers(
-                            metrics.durations().observer(Kind.WAL_FSYNC),
-                                    metrics.durations().observer(Kind.WAL_WRITE),
-                            metrics.durations().observer(Kind.BACKEND_COMMIT),
-                                    metrics.durations().operations()),
-                    faults);
-        } catch (StorageException | IOException | IllegalArgumentException e) {
-            throw new StartException(String.valueOf(e.getMessage()), e);
         }
     }
 
@@ -228,20 +147,16 @@ public final class MemberAssembly implements ServerAssembly {
         }
     }
 
-    private static void closeAfter(Exception failure, MemberStorage storage) {
-        try {
-            storage.close();
-        } catch (StorageException e) {
-            failure.addSuppressed(e);
-        }
-    }
-
     private static void closeAfter(
             Exception failure,
+            @Nullable SelfManagement managed,
             @Nullable ProxyServer proxy,
             BackupWiring backup,
             @Nullable EncryptionWiring encryption,
             RaftMember member) {
+        if (managed != null) {
+            managed.close();
+        }
         if (proxy != null) {
             proxy.stop();
         }
@@ -259,6 +174,7 @@ public final class MemberAssembly implements ServerAssembly {
     /** A member and its API, closed in the right order: first no more requests, then the log, then the engine. */
     private static final class AssembledServer implements RunningServer {
 
+        private final @Nullable SelfManagement managed;
         private final ProxyServer proxy;
         private final RaftMember member;
         private final EncryptionWiring encryption;
@@ -266,11 +182,13 @@ public final class MemberAssembly implements ServerAssembly {
         private final ConsoleService console;
 
         AssembledServer(
+                @Nullable SelfManagement managed,
                 ProxyServer proxy,
                 RaftMember member,
                 EncryptionWiring encryption,
                 BackupWiring backup,
                 ConsoleService console) {
+            this.managed = managed;
             this.console = console;
             this.proxy = proxy;
             this.member = member;
@@ -285,6 +203,9 @@ public final class MemberAssembly implements ServerAssembly {
 
         @Override
         public void close() {
+            if (managed != null) {
+                managed.close();
+            }
             try {
                 if (!proxy.drain(DRAIN_MILLIS)) {
                     LOG.warn("some requests were not answered within {} ms", DRAIN_MILLIS);

@@ -39,7 +39,7 @@ class ClusterBootstrapTest {
     private Bootstrap.Result bootstrap(PeerDirectory peers, String... flags) throws Exception {
         ServerConfig config = ConfigLoader.validate(ConfigLoader.parse(List.of(flags), Map.of()));
         try (DataDirectory data = DataDirectory.open(directory, null)) {
-            return ClusterBootstrap.of(config, data, peers);
+            return ClusterBootstrap.of(config, config.core().cluster(), data, peers);
         }
     }
 

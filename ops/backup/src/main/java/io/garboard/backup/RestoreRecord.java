@@ -1,0 +1,38 @@
+package io.garboard.backup;
+
+import io.garboard.spi.backup.BackupStore;
+import java.io.IOException;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Says that a self-managed member has restored a cluster that starts at a revision. An empty file in the store, written before that
+ * cluster serves: if it is lost before its first backup, the next restore must still start above it.
+ *
+ * @param id of the restore setting; empty for an automatic restore
+ */
+public record RestoreRecord(long revision, String id) {
+
+    private static final Pattern NAME = Pattern.compile("restored_r(\\d{1,18})(?:_id-(.+))?");
+
+    public static List<RestoreRecord> read(BackupStore store) throws IOException {
+        return store.list().stream()
+                .map(file -> NAME.matcher(file.name()))
+                .filter(Matcher::matches)
+                .map(name ->
+                        new RestoreRecord(Long.parseLong(name.group(1)), name.group(2) == null ? "" : name.group(2)))
+                .toList();
+    }
+
+    /** Whether the restored cluster, or one after it, has written a backup. No earlier one reaches its revision. */
+    public boolean isBackedUp(Catalog catalog) {
+        return catalog.files().stream().anyMatch(file -> file.isFull() && file.revision() >= revision);
+    }
+
+    public void writeTo(BackupStore store) throws IOException {
+        try (BackupStore.NewFile file = store.create("restored_r" + revision + (id.isEmpty() ? "" : "_id-" + id))) {
+            file.commit();
+        }
+    }
+}

@@ -1,0 +1,88 @@
+package io.garboard.proxy.peer;
+
+import com.linecorp.armeria.common.HttpData;
+import com.linecorp.armeria.common.HttpMethod;
+import com.linecorp.armeria.common.HttpRequest;
+import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.common.MediaType;
+import com.linecorp.armeria.common.ResponseHeaders;
+import com.linecorp.armeria.common.ResponseHeadersBuilder;
+import com.linecorp.armeria.server.ServerBuilder;
+import io.garboard.core.membership.ClusterMemberJson;
+import io.garboard.core.peer.PeerProgress;
+import io.garboard.core.peer.wire.ManagedStatus;
+import io.garboard.proxy.http.HttpAnswers;
+import io.garboard.proxy.http.VersionAnswer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** What a running member serves on its peer URLs. */
+final class PeerServices {
+
+    private static final int MAX_CALL_BYTES = 16 << 20;
+
+    private final PeerContext context;
+    private final Supplier<@Nullable ManagedStatus> status;
+    private final Handshake handshake;
+    private final StreamService streams;
+
+    PeerServices(PeerContext context, Supplier<@Nullable ManagedStatus> status) {
+        this.context = context;
+        this.status = status;
+        this.handshake = new Handshake(context.config(), context.handler());
+        this.streams = new StreamService(context, handshake);
+    }
+
+    void install(ServerBuilder builder) {
+        for (StreamKind kind : StreamKind.values()) {
+            builder.service(kind.path(), streams.of(kind));
+        }
+        builder.route()
+                .path(PeerProtocol.CALL)
+                .maxRequestLength(MAX_CALL_BYTES)
+                .build(new CallService(context, handshake));
+        builder.service(PeerProtocol.SNAPSHOT, new SnapshotService(context, handshake));
+        builder.service(PeerProtocol.STATUS, (ctx, req) -> status(status.get()));
+        builder.service(PeerProtocol.MEMBERS, (ctx, req) -> members(req));
+        builder.service(PeerProtocol.VERSION_PATH, (ctx, req) -> version(req));
+        builder.serviceUnder("/", (ctx, req) -> notFound());
+    }
+
+    StreamService streams() {
+        return streams;
+    }
+
+    /** A member that is not self-managed answers as an earlier release does. */
+    static HttpResponse status(@Nullable ManagedStatus status) {
+        return status == null ? notFound() : HttpResponse.of(HttpStatus.OK, MediaType.PROTOBUF, status.toByteArray());
+    }
+
+    private static HttpResponse notFound() {
+        return HttpAnswers.error(HttpStatus.NOT_FOUND, "404 page not found");
+    }
+
+    /** What etcd's peer port answers over plain HTTP: the members, and below the version. */
+    private HttpResponse members(HttpRequest request) {
+        if (request.method() != HttpMethod.GET) {
+            return HttpAnswers.methodNotAllowed(HttpMethod.GET);
+        }
+        ResponseHeadersBuilder headers = ResponseHeaders.builder(HttpStatus.OK)
+                .contentType(MediaType.JSON)
+                .add(PeerProtocol.CLUSTER_ID, Long.toHexString(context.config().clusterId()));
+        PeerProgress progress = context.handler().progress();
+        if (progress != null) {
+            ProgressHeader.write(progress, headers);
+        }
+        return HttpResponse.of(
+                headers.build(),
+                HttpData.wrap(ClusterMemberJson.encodeList(context.handler().clusterMembers())));
+    }
+
+    private HttpResponse version(HttpRequest request) {
+        return request.method() == HttpMethod.GET
+                ? VersionAnswer.of(
+                        context.config().versions(), context.handler().clusterVersion())
+                : HttpAnswers.methodNotAllowed(HttpMethod.GET);
+    }
+}

@@ -1,0 +1,122 @@
+package io.garboard.proxy.peer;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.linecorp.armeria.common.AggregatedHttpResponse;
+import com.linecorp.armeria.common.HttpMethod;
+import com.linecorp.armeria.common.HttpRequest;
+import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.common.RequestHeaders;
+import com.linecorp.armeria.common.RequestHeadersBuilder;
+import io.garboard.core.peer.wire.ManagedStatus;
+import io.garboard.core.selfmanaged.Survey;
+import io.garboard.proxy.tls.PeerTls;
+import io.garboard.proxy.tls.PeerTlsConfig;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Asks self-managed members for their status, all at once, over connections made for it. Confined to one thread. */
+public final class PeerSurveys implements AutoCloseable {
+
+    private static final long TIMEOUT_MILLIS = 3_000;
+
+    private final @Nullable PeerTls tls;
+    private final PeerClients clients;
+
+    public PeerSurveys(@Nullable PeerTlsConfig config) throws IOException {
+        this.tls = config == null ? null : new PeerTls(config);
+        this.clients = new PeerClients(PeerConfig.Timing.DEFAULT, tls);
+    }
+
+    /**
+     * Blocks until each member has answered or timed out.
+     *
+     * @param members the peer URLs of each
+     * @param clusterId of the caller if it runs; 0 otherwise
+     */
+    public Survey ask(List<List<String>> members, long clusterId) throws InterruptedException {
+        if (tls != null && !members.isEmpty()) {
+            tls.reloadIfChanged();
+        }
+        RequestHeadersBuilder request = RequestHeaders.builder(HttpMethod.GET, PeerProtocol.STATUS);
+        if (clusterId != 0) {
+            request.add(PeerProtocol.CLUSTER, Long.toHexString(clusterId));
+        }
+        RequestHeaders headers = request.build();
+        Map<List<String>, CompletableFuture<ManagedStatus>> calls = new LinkedHashMap<>();
+        members.forEach(urls -> calls.put(urls, firstOf(urls, url -> ask(url, headers))));
+        Map<List<String>, ManagedStatus> answers = new LinkedHashMap<>();
+        Map<List<String>, String> errors = new HashMap<>();
+        for (Map.Entry<List<String>, CompletableFuture<ManagedStatus>> call : calls.entrySet()) {
+            try {
+                answers.put(call.getKey(), call.getValue().get());
+            } catch (ExecutionException e) {
+                errors.put(call.getKey(), text(e.getCause() == null ? e : e.getCause()));
+            }
+        }
+        return new Survey(answers, errors);
+    }
+
+    private CompletableFuture<ManagedStatus> ask(String url, RequestHeaders headers) {
+        return PeerEndpoint.resolve(url)
+                .orTimeout(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
+                .thenCompose(endpoints -> firstOf(endpoints, endpoint -> {
+                    PeerConnection connection = clients.connect(endpoint, clients.loop());
+                    return connection
+                            .call(HttpRequest.of(headers), TIMEOUT_MILLIS)
+                            .whenComplete((response, error) -> connection.close())
+                            .thenApply(PeerSurveys::parse);
+                }));
+    }
+
+    /** Tries the choices in turn; there is at least one. */
+    private static <T> CompletableFuture<ManagedStatus> firstOf(
+            List<T> choices, Function<T, CompletableFuture<ManagedStatus>> attempt) {
+        CompletableFuture<ManagedStatus> result = attempt.apply(choices.get(0));
+        for (T next : choices.subList(1, choices.size())) {
+            result = result.exceptionallyCompose(error -> attempt.apply(next));
+        }
+        return result;
+    }
+
+    private static ManagedStatus parse(AggregatedHttpResponse response) {
+        if (response.status().equals(HttpStatus.NOT_FOUND)) {
+            throw refusal("it is starting, or runs without --self-managed");
+        } else if (!response.status().equals(HttpStatus.OK)) {
+            throw refusal(response.status() + "; see its log");
+        }
+        try {
+            return ManagedStatus.parseFrom(response.content().array());
+        } catch (InvalidProtocolBufferException e) {
+            throw refusal("it is not a Garboard member");
+        }
+    }
+
+    private static UncheckedIOException refusal(String text) {
+        return new UncheckedIOException(text, new IOException(text));
+    }
+
+    private static String text(Throwable failure) {
+        Throwable cause = ConnectionFailures.root(failure);
+        if (cause instanceof TimeoutException) {
+            return "timed out";
+        }
+        return cause instanceof UncheckedIOException
+                ? String.valueOf(cause.getMessage())
+                : ConnectionFailures.text(cause);
+    }
+
+    @Override
+    public void close() {
+        clients.close();
+    }
+}

@@ -1,0 +1,61 @@
+package io.garboard.proxy.peer;
+
+import com.linecorp.armeria.common.CommonPools;
+import com.linecorp.armeria.common.HttpStatus;
+import io.garboard.core.membership.PeerUrls;
+import io.garboard.core.peer.wire.ManagedStatus;
+import io.garboard.proxy.http.HttpAnswers;
+import io.garboard.proxy.tls.PeerTls;
+import java.io.IOException;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Holds the peer URLs of a self-managed member that has not started, and answers only its status. */
+public final class WaitingPeerListener implements AutoCloseable {
+
+    private final PeerListeners listeners;
+    private final @Nullable PeerTls tls;
+
+    /** @param contacted takes the peer URLs of each running member that calls, if it tells them */
+    public WaitingPeerListener(PeerConfig config, Supplier<ManagedStatus> status, Consumer<List<String>> contacted)
+            throws IOException {
+        tls = config.tls() == null ? null : new PeerTls(config.tls());
+        listeners = new PeerListeners(
+                config,
+                tls,
+                CommonPools.blockingTaskExecutor(),
+                builder -> builder.serviceUnder("/", (ctx, request) -> {
+                    if (request.headers().contains(PeerProtocol.CLUSTER)) {
+                        String urls = request.headers().get(PeerProtocol.PEER_URLS, "");
+                        List<String> parsed = urls.isEmpty() ? null : PeerUrls.parse(List.of(urls.split(",", -1)));
+                        contacted.accept(
+                                parsed == null
+                                        ? List.of()
+                                        : parsed.stream().sorted().toList());
+                    }
+                    return ctx.path().equals(PeerProtocol.STATUS)
+                            ? PeerServices.status(status.get())
+                            : HttpAnswers.error(HttpStatus.SERVICE_UNAVAILABLE, "the member is waiting to start");
+                }));
+        try {
+            listeners.open();
+        } catch (IOException | RuntimeException e) {
+            listeners.close();
+            throw e;
+        }
+    }
+
+    /** A renewed certificate may be what the member waits for. */
+    public void reloadTls() {
+        if (tls != null) {
+            tls.reloadIfChanged();
+        }
+    }
+
+    @Override
+    public void close() {
+        listeners.close();
+    }
+}

@@ -1,0 +1,144 @@
+package io.garboard.proxy.tls;
+
+import java.io.IOException;
+import java.math.BigInteger;
+import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.security.PrivateKey;
+import java.security.SecureRandom;
+import java.security.spec.ECGenParameterSpec;
+import java.security.spec.PKCS8EncodedKeySpec;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Base64;
+import java.util.Date;
+import java.util.List;
+import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.KeyPurposeId;
+import org.bouncycastle.asn1.x509.KeyUsage;
+import org.bouncycastle.cert.X509CertificateHolder;
+import org.bouncycastle.cert.X509v3CertificateBuilder;
+import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.operator.OperatorCreationException;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+
+/** Issues P-256 certificates. Nothing renews them, so they last ten years. */
+public final class CertificateAuthority {
+
+    private static final Duration VALIDITY = Duration.ofDays(3650);
+    /** For clocks that are behind. */
+    private static final Duration BACKDATED = Duration.ofHours(1);
+
+    /** A certificate and its PKCS #8 key, in PEM. */
+    public record Issued(String certificate, String key) {
+        @Override
+        public String toString() {
+            return certificate;
+        }
+    }
+
+    private final Issued own;
+
+    /** @param own from {@link #create} */
+    public CertificateAuthority(Issued own) {
+        this.own = own;
+    }
+
+    public static Issued create(String commonName, Instant now) throws IOException {
+        try {
+            KeyPair pair = newKeyPair();
+            X500Name name = new X500Name("CN=" + commonName);
+            X509v3CertificateBuilder builder = builder(name, name, pair, now)
+                    .addExtension(Extension.basicConstraints, true, new BasicConstraints(true))
+                    .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
+            return sign(builder, pair.getPrivate(), pair);
+        } catch (GeneralSecurityException | OperatorCreationException e) {
+            throw new IOException("cannot create a CA: " + e.getMessage(), e);
+        }
+    }
+
+    public String certificate() {
+        return own.certificate;
+    }
+
+    /**
+     * Issues a client certificate, which is also a server's if it has hosts.
+     *
+     * @param subject such as {@code O=system:masters,CN=admin}
+     */
+    public Issued issue(String subject, List<String> hosts, Instant now) throws IOException {
+        try {
+            X509CertificateHolder issuer = new X509CertificateHolder(der(own.certificate));
+            KeyPair pair = newKeyPair();
+            X509v3CertificateBuilder builder = builder(issuer.getSubject(), new X500Name(subject), pair, now)
+                    .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
+                    .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature))
+                    .addExtension(
+                            Extension.authorityKeyIdentifier,
+                            false,
+                            new JcaX509ExtensionUtils().createAuthorityKeyIdentifier(issuer.getSubjectPublicKeyInfo()));
+            KeyPurposeId[] purposes = {KeyPurposeId.id_kp_clientAuth};
+            if (!hosts.isEmpty()) {
+                purposes = new KeyPurposeId[] {KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth};
+                builder.addExtension(Extension.subjectAlternativeName, false, SelfSigned.names(hosts));
+            }
+            builder.addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(purposes));
+            return sign(
+                    builder, KeyFactory.getInstance("EC").generatePrivate(new PKCS8EncodedKeySpec(der(own.key))), pair);
+        } catch (GeneralSecurityException | OperatorCreationException | IllegalArgumentException e) {
+            throw new IOException("cannot issue a certificate for " + subject + ": " + e.getMessage(), e);
+        }
+    }
+
+    /** An RSA key in PEM: kube-apiserver reads no public key from an EC key in PKCS #8. */
+    public static String newSigningKey() throws IOException {
+        try {
+            KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
+            generator.initialize(2048);
+            return SelfSigned.pem(
+                    "PRIVATE KEY", generator.generateKeyPair().getPrivate().getEncoded());
+        } catch (GeneralSecurityException e) {
+            throw new IOException("cannot create a key: " + e.getMessage(), e);
+        }
+    }
+
+    private static KeyPair newKeyPair() throws GeneralSecurityException {
+        KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
+        generator.initialize(new ECGenParameterSpec("secp256r1"));
+        return generator.generateKeyPair();
+    }
+
+    private static X509v3CertificateBuilder builder(X500Name issuer, X500Name subject, KeyPair pair, Instant now)
+            throws IOException, GeneralSecurityException {
+        return new JcaX509v3CertificateBuilder(
+                        issuer,
+                        new BigInteger(127, new SecureRandom()).setBit(0),
+                        Date.from(now.minus(BACKDATED)),
+                        Date.from(now.plus(VALIDITY)),
+                        subject,
+                        pair.getPublic())
+                .addExtension(
+                        Extension.subjectKeyIdentifier,
+                        false,
+                        new JcaX509ExtensionUtils().createSubjectKeyIdentifier(pair.getPublic()));
+    }
+
+    private static Issued sign(X509v3CertificateBuilder builder, PrivateKey signer, KeyPair subject)
+            throws IOException, OperatorCreationException {
+        byte[] certificate = builder.build(new JcaContentSignerBuilder("SHA256withECDSA").build(signer))
+                .getEncoded();
+        return new Issued(
+                SelfSigned.pem("CERTIFICATE", certificate),
+                SelfSigned.pem("PRIVATE KEY", subject.getPrivate().getEncoded()));
+    }
+
+    private static byte[] der(String pem) {
+        return Base64.getMimeDecoder().decode(pem.replaceAll("-----[A-Z ]+-----", ""));
+    }
+}

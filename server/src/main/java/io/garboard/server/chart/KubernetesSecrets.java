@@ -1,0 +1,120 @@
+package io.garboard.server.chart;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.garboard.proxy.tls.PemFile;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.Map;
+import java.util.TreeMap;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
+import org.jspecify.annotations.Nullable;
+
+/** The Secrets of the namespace that this Pod runs in. Two calls do not warrant a Kubernetes client library. */
+public final class KubernetesSecrets implements SecretStore {
+
+    private static final Path ACCOUNT = Path.of("/var/run/secrets/kubernetes.io/serviceaccount");
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    private final URI secrets;
+    private final String token;
+    private final HttpClient client;
+
+    public KubernetesSecrets(Map<String, String> environment) throws IOException {
+        String host = environment.get("KUBERNETES_SERVICE_HOST");
+        if (host == null || !Files.exists(ACCOUNT.resolve("token"))) {
+            throw new IOException("this command runs in a Pod with a service account token; elsewhere, use"
+                    + " examples/kubernetes/make-secrets");
+        }
+        String namespace = Files.readString(ACCOUNT.resolve("namespace")).strip();
+        token = Files.readString(ACCOUNT.resolve("token")).strip();
+        try {
+            int port = Integer.parseInt(environment.getOrDefault("KUBERNETES_SERVICE_PORT", "443"));
+            secrets = new URI("https", null, host, port, "/api/v1/namespaces/" + namespace + "/secrets", null, null);
+            client = HttpClient.newBuilder()
+                    .sslContext(trusting(ACCOUNT.resolve("ca.crt")))
+                    .connectTimeout(TIMEOUT)
+                    .build();
+        } catch (GeneralSecurityException | URISyntaxException | NumberFormatException e) {
+            throw new IOException("cannot use the Pod's service account: " + e.getMessage(), e);
+        }
+    }
+
+    private static SSLContext trusting(Path authorities) throws IOException, GeneralSecurityException {
+        KeyStore store = KeyStore.getInstance("PKCS12");
+        store.load(null, null);
+        for (X509Certificate certificate : PemFile.read(authorities).certificates()) {
+            store.setCertificateEntry("ca" + store.size(), certificate);
+        }
+        TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+        trust.init(store);
+        SSLContext context = SSLContext.getInstance("TLS");
+        context.init(null, trust.getTrustManagers(), null);
+        return context;
+    }
+
+    @Override
+    public @Nullable Map<String, String> get(String name) throws IOException {
+        HttpResponse<String> response = send(HttpRequest.newBuilder(URI.create(secrets + "/" + name)), name, 404);
+        if (response.statusCode() == 404) {
+            return null;
+        }
+        Map<String, String> files = new TreeMap<>();
+        JSON.readTree(response.body())
+                .path("data")
+                .properties()
+                .forEach(file -> files.put(
+                        file.getKey(),
+                        new String(Base64.getDecoder().decode(file.getValue().asText()), UTF_8)));
+        return files;
+    }
+
+    @Override
+    public boolean create(String name, Map<String, String> files) throws IOException {
+        ObjectNode secret = JSON.createObjectNode().put("apiVersion", "v1").put("kind", "Secret");
+        secret.putObject("metadata").put("name", name).putObject("labels").put("app.kubernetes.io/name", "garboard");
+        files.forEach(secret.putObject("stringData")::put);
+        HttpRequest.Builder request = HttpRequest.newBuilder(secrets)
+                .header("Content-Type", "application/json")
+                .POST(HttpRequest.BodyPublishers.ofString(secret.toString()));
+        return send(request, name, 409).statusCode() != 409;
+    }
+
+    private HttpResponse<String> send(HttpRequest.Builder request, String name, int expectedError) throws IOException {
+        HttpResponse<String> response;
+        try {
+            response = client.send(
+                    request.header("Authorization", "Bearer " + token)
+                            .timeout(TIMEOUT)
+                            .build(),
+                    HttpResponse.BodyHandlers.ofString());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException();
+        } catch (IOException e) {
+            throw new IOException("cannot reach the API server at " + secrets.getAuthority() + ": " + e, e);
+        }
+        if (response.statusCode() / 100 != 2 && response.statusCode() != expectedError) {
+            // An admission webhook's message could quote the Secret.
+            throw new IOException("the API server answered " + response.statusCode() + " for Secret " + name
+                    + ": check the hook's Role, and the namespace's quota and admission policies");
+        }
+        return response;
+    }
+}

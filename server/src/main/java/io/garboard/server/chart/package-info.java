@@ -1,0 +1,5 @@
+/** What the Helm chart's hook runs: it creates a release's Secrets through the Kubernetes API. */
+@NullMarked
+package io.garboard.server.chart;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,72 @@
+package io.garboard.server.command;
+
+import io.garboard.server.chart.KubernetesSecrets;
+import io.garboard.server.chart.ReleaseSecrets;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code garboard create-secrets}: the chart's hook. Its flags are the chart's business, so it is not listed. */
+@Command(
+        name = "create-secrets",
+        hidden = true,
+        description = "Create a Helm release's missing Secrets, from inside a Pod.")
+final class CreateSecretsCommand implements Callable<Integer> {
+
+    private final Map<String, String> environment;
+
+    @Mixin
+    @SuppressWarnings("NullAway.Init") // picocli sets it
+    private Output output;
+
+    @Option(names = "--release", required = true, description = "What the Secrets' names begin with.")
+    private String release = "";
+
+    @Option(names = "--keys", description = "Create the keys for encryption and backups.")
+    private boolean keys;
+
+    @Option(names = "--store", split = ",", paramLabel = "HOST", description = "Create the client port's certificate.")
+    private List<String> store = new ArrayList<>();
+
+    @Option(names = "--peer", split = ",", paramLabel = "HOST", description = "Create the peer port's certificate.")
+    private List<String> peer = new ArrayList<>();
+
+    @Option(
+            names = "--apiserver",
+            split = ",",
+            paramLabel = "HOST",
+            description = "Create the API server's certificate.")
+    private List<String> apiServer = new ArrayList<>();
+
+    CreateSecretsCommand(Map<String, String> environment) {
+        this.environment = environment;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        ReleaseSecrets secrets = new ReleaseSecrets(
+                new KubernetesSecrets(environment),
+                release,
+                InstantSource.system(),
+                name -> output.line("created Secret " + name));
+        if (keys) {
+            secrets.keys();
+        }
+        if (!store.isEmpty()) {
+            secrets.store(store);
+        }
+        if (!peer.isEmpty()) {
+            secrets.peer(peer);
+        }
+        if (!apiServer.isEmpty()) {
+            secrets.apiServer(apiServer);
+        }
+        return 0;
+    }
+}

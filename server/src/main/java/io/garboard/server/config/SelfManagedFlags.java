@@ -1,0 +1,189 @@
+package io.garboard.server.config;
+
+import io.garboard.core.selfmanaged.ClusterGoal;
+import io.garboard.proxy.tls.PeerTlsConfig;
+import io.garboard.server.flags.Flag;
+import io.garboard.server.flags.FlagValues;
+import io.garboard.server.flags.ServerFlags;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** {@code --self-managed} and its settings, which come from the flags or from {@code --cluster-file}. */
+public final class SelfManagedFlags {
+
+    private static final List<String> RESTORE_OPTIONS =
+            List.of("restore-to", "restore-to-revision", "restore-timeline");
+    private static final List<String> SETTINGS = List.of(
+            "restore-id",
+            "restore-to",
+            "restore-to-revision",
+            "restore-timeline",
+            "continue-from-id",
+            "continue-from-member");
+
+    private final FlagValues flags;
+    private final InitialCluster own;
+    private final boolean trustsPeers;
+    private final ClusterGoal first;
+
+    private SelfManagedFlags(FlagValues flags, InitialCluster own, @Nullable PeerTlsConfig tls) throws ConfigException {
+        this.flags = flags;
+        this.own = own;
+        this.trustsPeers = tls != null && tls.verifyServers() && tls.server().trustedCaFile() != null;
+        this.first = read();
+    }
+
+    /** Null without {@code --self-managed}. */
+    static @Nullable SelfManagedFlags of(FlagValues flags, InitialCluster own, @Nullable PeerTlsConfig tls)
+            throws ConfigException {
+        boolean fromFile = !flags.isDefault("cluster-file");
+        String setting = firstGiven(flags, SETTINGS);
+        if (!flags.bool("self-managed")) {
+            if (fromFile || setting != null) {
+                throw new ConfigException("--" + (fromFile ? "cluster-file" : setting) + " needs --self-managed");
+            }
+            return null;
+        }
+        if (flags.bool("force-new-cluster")) {
+            throw new ConfigException("--force-new-cluster would act at every restart of a self-managed member: use"
+                    + " --continue-from-id and --continue-from-member");
+        }
+        if (fromFile && (setting != null || flags.isExplicit("initial-cluster"))) {
+            throw new ConfigException("--" + (setting != null ? setting : "initial-cluster")
+                    + " cannot be used with --cluster-file: move it into that file");
+        }
+        return new SelfManagedFlags(flags, own, tls);
+    }
+
+    private static @Nullable String firstGiven(FlagValues values, List<String> names) {
+        return names.stream()
+                .filter(name -> !values.isDefault(name))
+                .findFirst()
+                .orElse(null);
+    }
+
+    /** As of the start. */
+    public ClusterGoal first() {
+        return first;
+    }
+
+    public @Nullable Path file() {
+        return flags.path("cluster-file");
+    }
+
+    /** Reads the cluster file again, if there is one. */
+    public ClusterGoal read() throws ConfigException {
+        Path file = file();
+        if (file == null) {
+            return goal(flags, own);
+        }
+        List<String> warnings = new ArrayList<>();
+        FlagValues values = ConfigFile.readPart(file, warnings);
+        try {
+            if (!warnings.isEmpty()) {
+                throw new ConfigException(warnings.get(0));
+            }
+            for (Flag flag : ServerFlags.all()) {
+                if (values.isExplicit(flag.name())
+                        && !flag.name().equals("initial-cluster")
+                        && !SETTINGS.contains(flag.name())) {
+                    throw new ConfigException(
+                            "it takes initial-cluster, restore and continue-from, but not " + flag.name());
+                }
+            }
+            if (!values.isExplicit("initial-cluster")) {
+                throw new ConfigException("initial-cluster is missing");
+            }
+            return goal(values, own.withMembers(values.string("initial-cluster")));
+        } catch (ConfigException e) {
+            throw new ConfigException("--cluster-file " + file + ": " + e.getMessage(), e);
+        }
+    }
+
+    private ClusterGoal goal(FlagValues values, InitialCluster cluster) throws ConfigException {
+        Map<String, List<String>> members = new TreeMap<>(cluster.members());
+        if (members.containsKey(cluster.name())) {
+            cluster.checkFounding();
+        } else if (members.values().stream().flatMap(List::stream).anyMatch(cluster.advertisedPeerUrls()::contains)) {
+            throw new ConfigException(
+                    "--initial-cluster has this member's peer URL, but not under its --name " + cluster.name());
+        }
+        ClusterGoal.Restore restore = restore(values);
+        ClusterGoal.ContinueFrom continueFrom = continueFrom(values, members);
+        boolean encrypted = members.values().stream()
+                .flatMap(List::stream)
+                .allMatch(url -> url.startsWith("https:") || url.startsWith("unixs:"));
+        return new ClusterGoal(
+                members.entrySet().stream()
+                        .map(member -> ClusterGoal.member(member.getKey(), member.getValue()))
+                        .toList(),
+                !cluster.existing(),
+                trustsPeers && encrypted,
+                restore,
+                continueFrom);
+    }
+
+    private ClusterGoal.@Nullable Restore restore(FlagValues values) throws ConfigException {
+        if (values.isDefault("restore-id")) {
+            String option = firstGiven(values, RESTORE_OPTIONS);
+            if (option != null) {
+                throw new ConfigException(
+                        "--" + option + " needs --restore-id (restore.id): any name that was not used before");
+            }
+            return null;
+        }
+        if (flags.isDefault("backup-config")) {
+            throw new ConfigException("--restore-id needs --backup-config, which names the store");
+        }
+        String to = values.string("restore-to").strip();
+        long revision = values.number("restore-to-revision");
+        if (!to.isEmpty() && revision != 0) {
+            throw new ConfigException("give either --restore-to or --restore-to-revision");
+        }
+        try {
+            // YAML and date --rfc-3339 put a space before the time.
+            Instant time = to.isEmpty()
+                    ? null
+                    : Instant.parse(to.replaceFirst(" ", "T").toUpperCase(Locale.ROOT));
+            return new ClusterGoal.Restore(
+                    id(values, "restore-id"),
+                    time,
+                    revision,
+                    values.string("restore-timeline").strip());
+        } catch (DateTimeParseException e) {
+            throw new ConfigException(
+                    "--restore-to \"" + to + "\" is not a time with a zone, such as 2026-12-17T09:30:00Z", e);
+        }
+    }
+
+    private static ClusterGoal.@Nullable ContinueFrom continueFrom(FlagValues values, Map<String, List<String>> members)
+            throws ConfigException {
+        String member = values.string("continue-from-member").strip();
+        if (values.isDefault("continue-from-id") != member.isEmpty()) {
+            throw new ConfigException("give both --continue-from-id and --continue-from-member, or neither");
+        } else if (member.isEmpty()) {
+            return null;
+        } else if (!members.containsKey(member)) {
+            throw new ConfigException("--continue-from-member \"" + member + "\" is not one of " + members.keySet()
+                    + ": correct it, or remove the setting");
+        }
+        return new ClusterGoal.ContinueFrom(id(values, "continue-from-id"), member);
+    }
+
+    /** It becomes part of a file name. */
+    private static String id(FlagValues values, String name) throws ConfigException {
+        String id = values.string(name).strip();
+        if (!id.matches("[A-Za-z0-9_-]{1,63}")) {
+            throw new ConfigException(
+                    "--" + name + " \"" + id + "\" must be up to 63 letters, digits, dashes and underscores");
+        }
+        return id;
+    }
+}

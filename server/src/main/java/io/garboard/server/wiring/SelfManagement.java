@@ -1,0 +1,231 @@
+package io.garboard.server.wiring;
+
+import io.garboard.core.member.RemovalListener;
+import io.garboard.core.peer.wire.ManagedStatus;
+import io.garboard.core.selfmanaged.MemberData;
+import io.garboard.core.selfmanaged.Reconciler;
+import io.garboard.core.selfmanaged.Startup;
+import io.garboard.core.selfmanaged.Survey;
+import io.garboard.core.selfmanaged.Waiting;
+import io.garboard.core.wal.WalIdentity;
+import io.garboard.proxy.StartTimeoutExtension;
+import io.garboard.proxy.StartupProbes;
+import io.garboard.proxy.metrics.MetricsRegistry;
+import io.garboard.proxy.peer.PeerSurveys;
+import io.garboard.proxy.peer.WaitingPeerListener;
+import io.garboard.server.config.ClusterFileWatch;
+import io.garboard.server.config.SelfManagedFlags;
+import io.garboard.server.config.ServerConfig;
+import io.garboard.server.launch.DirectoryVolume;
+import io.garboard.server.launch.StartException;
+import io.garboard.server.logging.ErrorText;
+import io.garboard.server.wiring.MemberStarter.Started;
+import io.garboard.spi.backup.BackupStore;
+import io.garboard.spi.storage.StorageException;
+import io.micrometer.core.instrument.Gauge;
+import java.io.IOException;
+import java.security.SecureRandom;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Gives {@link Startup} and {@link Reconciler} their listeners, connections and thread. */
+final class SelfManagement implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(SelfManagement.class);
+    private static final WalIdentity NO_MEMBER = new WalIdentity(1, 1);
+
+    private final MemberStarter starter;
+    private final ServerConfig config;
+    private final MemberData data;
+    private final Startup startup;
+    private final RemovalListener restart;
+    private final AtomicBoolean restarting = new AtomicBoolean();
+    private final CountDownLatch serving = new CountDownLatch(1);
+    private final CountDownLatch closed = new CountDownLatch(1);
+    private @Nullable PeerSurveys surveys;
+    private volatile @Nullable Reconciler reconciler;
+
+    /** @param restart ends the process so that its supervisor starts it again */
+    SelfManagement(MemberStarter starter, SelfManagedFlags flags, @Nullable BackupStore store, RemovalListener restart)
+            throws StartException {
+        this.starter = starter;
+        this.config = starter.config();
+        this.restart = restart;
+        this.data = new MemberData(new DirectoryVolume(starter.data()));
+        try {
+            this.startup = new Startup(
+                    config.core().name(),
+                    new ClusterFileWatch(flags),
+                    config.core().cluster(),
+                    data,
+                    new StoreBackups(config, starter.data(), starter.backend(), store),
+                    new SecureRandom(),
+                    System::nanoTime);
+        } catch (IOException e) {
+            throw new StartException(ErrorText.of(e), e);
+        }
+    }
+
+    /** Waits for as long as the member may not start. */
+    Started start() throws StartException, InterruptedException {
+        try {
+            while (true) {
+                Startup.Plan plan = startup.planAlone();
+                try {
+                    return supervise(starter.start(plan == null ? awaitPlan() : plan, this::status, this::removed));
+                } catch (StartException e) {
+                    if (!startup.recovers(e)) {
+                        throw e;
+                    }
+                }
+            }
+        } catch (IOException | IllegalArgumentException e) {
+            throw new StartException(ErrorText.of(e), e);
+        }
+    }
+
+    @SuppressWarnings("try") // two of the resources are only held
+    private Startup.Plan awaitPlan() throws IOException, InterruptedException {
+        starter.warmUp().await();
+        config.proxy().generateCertificates();
+        MetricsRegistry metrics = new MetricsRegistry();
+        register(metrics);
+        try (StartTimeoutExtension systemd = new StartTimeoutExtension(System.getenv("NOTIFY_SOCKET"));
+                StartupProbes probes = new StartupProbes(config.proxy().api(), this::readiness, metrics);
+                WaitingPeerListener listener =
+                        new WaitingPeerListener(config.proxy().peers(NO_MEMBER), startup::status, startup::contacted)) {
+            startup.contacted(List.of());
+            while (true) {
+                Startup.Plan plan = startup.step(surveys().ask(startup.targets(), 0));
+                if (plan != null) {
+                    return plan;
+                }
+                Thread.sleep(Reconciler.TICK_MILLIS);
+                listener.reloadTls();
+            }
+        }
+    }
+
+    /** Made on demand: a single member never asks anybody. */
+    private PeerSurveys surveys() throws IOException {
+        if (surveys == null) {
+            surveys = new PeerSurveys(config.proxy().peerTls());
+        }
+        return surveys;
+    }
+
+    private Started supervise(Started started) throws IOException {
+        Reconciler running;
+        try {
+            running = startup.started(started.member().membership(), this::restart);
+        } catch (IOException e) {
+            try {
+                started.member().close();
+            } catch (StorageException close) {
+                e.addSuppressed(close);
+            }
+            throw e;
+        }
+        reconciler = running;
+        register(started.metrics());
+        Thread thread = new Thread(() -> reconcile(running), "garboard-self-managed");
+        thread.setDaemon(true);
+        thread.start();
+        return started;
+    }
+
+    private void reconcile(Reconciler running) {
+        try {
+            do {
+                tick(running);
+            } while (!closed.await(Reconciler.TICK_MILLIS, TimeUnit.MILLISECONDS));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } finally {
+            if (surveys != null) {
+                surveys.close();
+            }
+        }
+    }
+
+    private void tick(Reconciler running) throws InterruptedException {
+        try {
+            List<List<String>> targets = running.targets();
+            if (running.mayServe()) {
+                serving.countDown();
+            }
+            if (targets != null) {
+                Survey survey = targets.isEmpty()
+                        ? Survey.NONE
+                        : surveys().ask(targets, running.status().getClusterId());
+                if (closed.getCount() > 0) {
+                    running.step(survey);
+                }
+            }
+        } catch (IOException | RuntimeException e) {
+            LOG.error("self-management failed, and will try again", e);
+        }
+    }
+
+    /** Returns once clients may be served. */
+    void awaitServing() throws InterruptedException {
+        serving.await();
+    }
+
+    private @Nullable ManagedStatus status() {
+        Reconciler running = reconciler;
+        return running == null ? null : running.status();
+    }
+
+    private @Nullable Waiting waiting() {
+        Reconciler running = reconciler;
+        return running == null ? startup.waiting() : running.waiting();
+    }
+
+    /** Why the member is not ready; empty if this part has no objection. */
+    String readiness() {
+        Waiting waiting = waiting();
+        if (waiting != null) {
+            return waiting.text();
+        }
+        return serving.getCount() > 0 ? "starting" : "";
+    }
+
+    private void register(MetricsRegistry metrics) {
+        for (Waiting.Reason reason : Waiting.Reason.values()) {
+            Gauge.builder("garboard_self_managed_waiting", () -> {
+                        Waiting waiting = waiting();
+                        return waiting != null && waiting.reason() == reason ? 1 : 0;
+                    })
+                    .tag("reason", reason.label())
+                    .description(
+                            "1 while a self-managed member is not ready for this reason; /readyz has the next step.")
+                    .register(metrics.meters());
+        }
+    }
+
+    private void removed(String reason) {
+        try {
+            data.markObsolete();
+        } catch (IOException e) {
+            LOG.warn("cannot record the removal, so the next start learns of it again: {}", e.toString());
+        }
+        restart("the member is no longer part of its cluster, and will ask to rejoin");
+    }
+
+    private void restart(String reason) {
+        if (restarting.compareAndSet(false, true)) {
+            restart.removed(reason);
+        }
+    }
+
+    @Override
+    public void close() {
+        closed.countDown();
+    }
+}
