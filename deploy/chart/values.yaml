@@ -3,8 +3,18 @@ mode: sidecar
 # Required: REGISTRY/garboard:TAG.
 image: ""
 
-# Names of existing Secrets, by default RELEASE-store and so on. docs/kubernetes.md lists their files.
-secrets: {store: "", peer: "", keys: "", apiserver: "", upstream: ""}
+# Members, from 1 to 7; in sidecar mode each has an API server. By default 1 for sidecar, and 3 for cluster.
+replicas: null
+# Members form, replace and restore themselves: docs/self-managed.md. False leaves that to you, and fixes the size.
+selfManaged: true
+# Goes back in time, once for each id: {id: tuesday, to: "2026-12-17T12:00:00Z"}. Also takes toRevision and timeline.
+restore: {}
+# Continues with one member's data after the quorum is lost, once for each id: {id: friday, member: RELEASE-1}.
+continueFrom: {}
+
+# Names of your own Secrets; docs/kubernetes.md lists their files. An empty name means RELEASE-store and so on, which a hook
+# creates if they are missing, unless create is false.
+secrets: {create: true, store: "", peer: "", keys: "", apiserver: "", upstream: ""}
 
 # lmdb, sqlite or a plug-in's name. Empty keeps the volume's backend, and is lmdb on a new one.
 backend: ""
@@ -21,8 +31,16 @@ encryption:
 # The file of docs/backup-restore.md; empty for no backups. keyService defaults to /etc/garboard/keys/backup.key.
 backup: {}
 
-# A PodMonitor for the Prometheus Operator, with the labels that your Prometheus selects.
-monitoring: {enabled: false, labels: {}}
+# A PodMonitor and a PrometheusRule, with the labels that your Prometheus selects, and a ConfigMap for Grafana's sidecar.
+# The rules and the dashboard cover all releases, so enable them in one.
+monitoring: {enabled: false, rules: false, dashboard: false, labels: {}}
+
+# Mode cluster: RELEASE-client, which leads to the ready members.
+clientService: {enabled: true, type: ClusterIP, annotations: {}}
+# Admits only members to the peer ports. clients and monitoring list NetworkPolicy peers; empty admits everybody.
+networkPolicy: {enabled: false, clients: [], monitoring: []}
+# Such as cluster.local. Empty leaves host names to the Pod's search path. Certificates must have the same names.
+clusterDomain: ""
 
 # A second store in each Pod, on the same volume: LMDB with its own quota, neither encrypted nor backed up.
 events:
@@ -62,3 +80,10 @@ nodeSelector: {}
 tolerations: []
 # Replaces the default, which requires a node for each member and prefers one for each proxy.
 affinity: {}
+# Without a labelSelector, each applies to this release's Pods.
+topologySpreadConstraints: []
+podLabels: {}
+podAnnotations: {}
+# Replace the defaults, which meet the restricted Pod Security Standard with user and group 65532.
+podSecurityContext: {}
+securityContext: {}

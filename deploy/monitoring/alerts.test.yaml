@@ -300,3 +300,17 @@ tests:
             exp_annotations:
               summary: 'm1 cannot use its changed client TLS files, and would fail to restart.'
               runbook: tls-and-auth.md#a-reload-fails
+  - name: GarboardMemberWaits
+    interval: 1m
+    input_series:
+      - {series: 'garboard_self_managed_waiting{instance="m1",reason="no_quorum"}', values: '1x15'}
+      - {series: 'garboard_self_managed_waiting{instance="m1",reason="forming"}', values: '1 1 0x13'}
+    alert_rule_test:
+      - {alertname: GarboardMemberWaits, eval_time: 1m, exp_alerts: []}
+      - alertname: GarboardMemberWaits
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: m1, reason: no_quorum}
+            exp_annotations:
+              summary: 'm1 is not ready (no_quorum). Its log and /readyz name the command that decides.'
+              runbook: self-managed.md#when-a-member-waits

@@ -36,6 +36,8 @@ spec:
       restartPolicy: Always
       args:
         - server
+        # With a --backup-config, a lost volume is restored by itself.
+        - --self-managed
         - --backend=lmdb
         - --data-dir=/var/lib/garboard/main
         - --encryption-config=/etc/garboard/config/encryption.yaml
@@ -83,6 +85,8 @@ spec:
         - --service-account-key-file=/etc/apiserver/sa.key
         - --service-account-signing-key-file=/etc/apiserver/sa.key
         - --service-cluster-ip-range=10.96.0.0/16
+        # Without it, open watches hold a stop up for a minute.
+        - --shutdown-watch-termination-grace-period=2s
       ports: [{name: https, containerPort: 6443}]
       startupProbe: {httpGet: {scheme: HTTPS, path: /livez, port: 6443}, timeoutSeconds: 15, failureThreshold: 30}
       livenessProbe: {httpGet: {scheme: HTTPS, path: "/livez?exclude=etcd", port: 6443}, timeoutSeconds: 15, failureThreshold: 8}

@@ -11,9 +11,10 @@
 {{- $metrics := add $client 2 }}
 {{- /* Restarting a proxy does not bring etcd back. */}}
 {{- $live := $proxy | ternary "/livez?exclude=serializable_read" "/livez" | quote }}
-{{- $service := include "garboard.host" $root }}
+{{- $managed := include "garboard.selfManaged" $root }}
+{{- $member := print "$(POD_NAME)." (include "garboard.memberDomain" $root) }}
 {{- $listen := $sidecar | ternary "127.0.0.1" "0.0.0.0" }}
-{{- $host := $sidecar | ternary "127.0.0.1" (print "$(POD_NAME)." $service) -}}
+{{- $host := $sidecar | ternary "127.0.0.1" $member -}}
 - name: {{ $main | ternary "garboard" "events" }}
   image: {{ quote $v.image }}
   {{- if $sidecar }}
@@ -29,12 +30,15 @@
     {{- else }}
     - server
     - --data-dir=/var/lib/garboard/{{ $store }}
-    - --initial-cluster-token={{ $store }}.{{ $service }}
-    {{- if not $sidecar }}
-    - --initial-cluster={{ range until 3 }}{{ if . }},{{ end }}{{ $root.Release.Name }}-{{ . }}=https://{{ $root.Release.Name }}-{{ . }}.{{ $service }}:{{ $peer }}{{ end }}
+    - --initial-cluster-token={{ $store }}.{{ include "garboard.host" $root }}
+    {{- if $managed }}
+    - --self-managed
+    - --cluster-file=/etc/garboard/members/{{ $store }}.yaml
+    {{- else if not $sidecar }}
+    - --initial-cluster={{ include "garboard.initialCluster" (list $root $peer) }}
     {{- end }}
-    - --listen-peer-urls=https://{{ $listen }}:{{ $peer }}
-    - --initial-advertise-peer-urls=https://{{ $host }}:{{ $peer }}
+    - --listen-peer-urls=https://{{ if $managed }}0.0.0.0{{ else }}{{ $listen }}{{ end }}:{{ $peer }}
+    - --initial-advertise-peer-urls=https://{{ if $managed }}{{ $member }}{{ else }}{{ $host }}{{ end }}:{{ $peer }}
     - --peer-client-cert-auth
     - --peer-cert-file=/etc/garboard/peer/tls.crt
     - --peer-key-file=/etc/garboard/peer/tls.key
@@ -80,11 +84,14 @@
   livenessProbe: {httpGet: {path: {{ $live }}, port: {{ $metrics }}}, timeoutSeconds: 15, failureThreshold: 8}
   readinessProbe: {httpGet: {path: /readyz, port: {{ $metrics }}}, timeoutSeconds: 15}
   resources: {{ $main | ternary $v.resources $v.events.resources | toJson }}
-  {{ include "garboard.restricted" . }}
+  {{ include "garboard.restricted" $root }}
   volumeMounts:
     - {name: tmp, mountPath: /tmp, subPath: {{ $store }}}
     {{- if not $proxy }}
     - {name: data, mountPath: /var/lib/garboard}
+    {{- end }}
+    {{- if $managed }}
+    - {name: members, mountPath: /etc/garboard/members, readOnly: true}
     {{- end }}
     {{- range $main | ternary (print "config plugins " (include "garboard.secrets" $root)) "store peer" | splitList " " }}
     - {name: {{ . }}, mountPath: /etc/garboard/{{ . }}, readOnly: true}
@@ -115,11 +122,13 @@
     - --service-account-key-file=/etc/apiserver/sa.key
     - --service-account-signing-key-file=/etc/apiserver/sa.key
     - --service-cluster-ip-range=10.96.0.0/16
+    # Without it, open watches hold a stop up for a minute.
+    - --shutdown-watch-termination-grace-period=2s
     {{- range .Values.apiserver.extraArgs }}
     - {{ quote . }}
     {{- end }}
   ports: [{name: https, containerPort: 6443}]
-  startupProbe: {httpGet: {scheme: HTTPS, path: /livez, port: 6443}, timeoutSeconds: 15, failureThreshold: 30}
+  startupProbe: {httpGet: {scheme: HTTPS, path: /livez, port: 6443}, periodSeconds: 2, timeoutSeconds: 15, failureThreshold: 150}
   livenessProbe: {httpGet: {scheme: HTTPS, path: "/livez?exclude=etcd", port: 6443}, timeoutSeconds: 15, failureThreshold: 8}
   readinessProbe: {httpGet: {scheme: HTTPS, path: /readyz, port: 6443}, timeoutSeconds: 15}
   resources: {{ toJson .Values.apiserver.resources }}

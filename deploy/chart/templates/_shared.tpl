@@ -10,10 +10,15 @@ metadata:
   labels: {{ include "garboard.labels" . }}
 {{- end }}
 
-{{- define "garboard.host" }}{{ .Release.Name }}.{{ .Release.Namespace }}.svc{{ end }}
+{{- define "garboard.podSecurity" }}
+{{- $default := dict "runAsNonRoot" true "runAsUser" 65532 "runAsGroup" 65532 "fsGroup" 65532 "fsGroupChangePolicy" "OnRootMismatch" -}}
+securityContext: {{ .Values.podSecurityContext | default (set $default "seccompProfile" (dict "type" "RuntimeDefault")) | toJson }}
+{{- end }}
 
 {{- define "garboard.restricted" -}}
-securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+securityContext: {{ with .Values.securityContext }}{{ toJson . }}{{ else -}}
+{allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+{{- end }}
 {{- end }}
 
 {{- /* Takes (configuration, key file). A default in values.yaml would be merged into other providers' options. */}}

@@ -25,3 +25,18 @@
 {{- with regexFind `(?i)"[a-z_-]*(pin|password|secret|token|(access|secret)[_-]?key)":["0-9]` (toJson (list $v.encryption.config $v.backup)) }}
   {{- fail (printf "%s would be readable in a ConfigMap: put it in the keys Secret, and name its file in /etc/garboard/keys" (regexFind "[A-Za-z_-]+" .)) }}
 {{- end }}
+{{- if and (not (include "garboard.selfManaged" .)) (or $v.replicas $v.restore $v.continueFrom) }}
+  {{- fail "replicas, restore and continueFrom need self-managed members: set selfManaged=true, or proxy.replicas for a proxy" }}
+{{- end }}
+{{- if and $v.restore (not $v.backup) }}
+  {{- fail "restore is set, but there is no backup store: set backup" }}
+{{- end }}
+{{- if and ($v.restore).to ($v.restore).toRevision }}
+  {{- fail "give either restore.to or restore.toRevision" }}
+{{- end }}
+{{- with $v.continueFrom }}
+  {{- $wanted := include "garboard.initialCluster" (list $ 2380) }}
+  {{- if not (contains (print "," .member "=") (print "," $wanted)) }}
+    {{- fail (printf "continueFrom.member %s is not one of the release's Pods, such as %s-0: correct it, or remove continueFrom" .member $.Release.Name) }}
+  {{- end }}
+{{- end }}

@@ -1,4 +1,4 @@
-{{- if ne .Values.mode "sidecar" -}}
+{{- if or (ne .Values.mode "sidecar") (ne (include "garboard.replicas" .) "1") -}}
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 {{ include "garboard.metadata" . }}

@@ -10,7 +10,7 @@ spec:
   {{- if $proxy }}
   replicas: {{ $v.proxy.replicas }}
   {{- else }}
-  replicas: {{ $sidecar | ternary 1 3 }}
+  replicas: {{ include "garboard.replicas" . }}
   serviceName: {{ quote .Release.Name }}
   # No member is ready until a quorum has started.
   podManagementPolicy: Parallel
@@ -25,8 +25,11 @@ spec:
   {{- end }}
   template:
     metadata:
-      labels: {{ $labels }}
+      labels: {{ merge (fromYaml $labels) ($v.podLabels | default dict) | toJson }}
       annotations:
+        {{- range $name, $value := omit ($v.podAnnotations | default dict) "checksum/config" "kubectl.kubernetes.io/default-container" }}
+        {{ quote $name }}: {{ quote $value }}
+        {{- end }}
         kubectl.kubernetes.io/default-container: garboard
         # The files are read at startup, so a change must restart the Pods.
         checksum/config: {{ include "garboard.config" . | sha256sum | quote }}
@@ -35,19 +38,19 @@ spec:
       # A Service named etcd or garboard would set variables that look like flags.
       enableServiceLinks: false
       terminationGracePeriodSeconds: 90
-      securityContext:
-        runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
-        fsGroup: 65532
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
+      {{ include "garboard.podSecurity" . }}
       {{- range $field, $value := pick $v "imagePullSecrets" "serviceAccountName" "priorityClassName" "nodeSelector" "tolerations" "affinity" }}
       {{- if $value }}
       {{ $field }}: {{ toJson $value }}
       {{- end }}
       {{- end }}
-      {{- if not (or $sidecar $v.affinity) }}
+      {{- with $v.topologySpreadConstraints }}
+      topologySpreadConstraints:
+        {{- range . }}
+        - {{ set (deepCopy .) "labelSelector" (.labelSelector | default (dict "matchLabels" (fromYaml $labels))) | toJson }}
+        {{- end }}
+      {{- end }}
+      {{- if not $v.affinity }}
       {{- $apart := printf "{topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: %s}}" $labels }}
       affinity:
         podAntiAffinity:
@@ -63,7 +66,7 @@ spec:
           image: {{ quote .image }}
           command: {{ .command | default (list "cp" "-Rf" "/plugin/." "/target") | toJson }}
           resources: {{ toJson $v.resources }}
-          {{ include "garboard.restricted" . }}
+          {{ include "garboard.restricted" $ }}
           volumeMounts: [{name: plugins, mountPath: /target, subPath: {{ quote .name }}}]
         {{- end }}
         {{- range $v.extraInitContainers }}
@@ -84,6 +87,9 @@ spec:
         - {name: tmp, emptyDir: {}}
         - {name: plugins, emptyDir: {}}
         - {name: config, configMap: {name: {{ quote .Release.Name }}}}
+        {{- if include "garboard.selfManaged" . }}
+        - {name: members, configMap: {name: {{ .Release.Name }}-members}}
+        {{- end }}
         {{- range print (include "garboard.secrets" .) ($sidecar | ternary " apiserver" "") | splitList " " }}
         - {name: {{ . }}, secret: {secretName: {{ get $v.secrets . | default (print $.Release.Name "-" .) | quote }}, defaultMode: 0440}}
         {{- end }}

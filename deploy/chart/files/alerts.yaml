@@ -1,0 +1,153 @@
+# What etcd's own rules do not know of: import both. Each alert names the section under docs/ that says what to do.
+# Each cluster needs a job of its own. Thresholds are for the defaults: who saves changes less often than every some minutes
+# (--backup-config) raises that of GarboardBackupLate.
+# alerts.test.yaml has a case for each: promtool test rules alerts.test.yaml
+groups:
+  - name: garboard
+    rules:
+      - alert: GarboardNothingApplied
+        expr: garboard_apply_stalled == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} takes no writes: most often the disk of its storage engine is full.'
+          runbook: monitoring.md#disk-full
+      - alert: GarboardLogDamaged
+        expr: garboard_log_repaired == 1 or garboard_log_lacks_entries == 1
+        labels: {severity: warning}
+        annotations:
+          summary: 'The disk of {{ $labels.instance }} has corrupted its WAL. The WAL was repaired; replace the disk.'
+          runbook: monitoring.md#disk-corruption
+      - alert: GarboardEngineDamaged
+        expr: garboard_engine_damaged_rows > 0 or garboard_engine_replaced == 1
+        labels: {severity: critical}
+        annotations:
+          summary: 'The disk of {{ $labels.instance }} has corrupted its storage engine.'
+          runbook: monitoring.md#disk-corruption
+      - alert: GarboardSlowDisk
+        expr: garboard_wal_stalled == 1 or rate(etcd_disk_wal_fsync_duration_seconds_sum[2m]) / rate(etcd_disk_wal_fsync_duration_seconds_count[2m]) > 0.1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The disk of {{ $labels.instance }} is slow: a WAL fsync takes over 100 ms.'
+          runbook: monitoring.md#slow-disk-or-broken-link
+      - alert: GarboardBrokenLink
+        expr: etcd_network_active_peers == 0 and on (job, Remote) etcd_network_active_peers == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} cannot reach member {{ $labels.Remote }}, which another member reaches.'
+          runbook: monitoring.md#slow-disk-or-broken-link
+      - alert: GarboardSpaceRunsOut
+        expr: garboard_quota_used_bytes / etcd_server_quota_backend_bytes > 0.8
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its quota: at the quota, writes are refused.'
+          runbook: monitoring.md#quota-exceeded
+      - alert: GarboardWritesRefused
+        expr: garboard_writes_refused == 1
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} is at its {{ $labels.cause }} and refuses writes of {{ $labels.resource }}{{ with $labels.resource_namespace }}, mostly in namespace {{ . }}{{ end }}.'
+          runbook: monitoring.md#quota-exceeded
+      - alert: GarboardMemoryRunsOut
+        expr: garboard_suggested_memory_limit_bytes and garboard_index_heap_bytes / garboard_index_heap_limit_bytes > 0.8
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Keys and leases nearly fill the heap of {{ $labels.instance }}: delete some, or set its memory limit to {{ $value | humanize1024 }}.'
+          runbook: monitoring.md#quota-exceeded
+      - alert: GarboardReadsWait
+        expr: increase(etcd_server_slow_read_indexes_total[5m]) > 5
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Reads on {{ $labels.instance }} wait long for the leader to confirm that it leads: check the peer connections.'
+          runbook: monitoring.md#slow-requests
+      - alert: GarboardAppliesSlowly
+        expr: increase(etcd_server_slow_apply_total[5m]) > 5
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} is slow to apply writes: large transactions, or a slow disk under the storage engine.'
+          runbook: monitoring.md#slow-requests
+      - alert: GarboardWatchersLag
+        expr: min_over_time(etcd_debugging_mvcc_slow_watcher_total[5m]) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Watchers of {{ $labels.instance }} do not keep up with what is written.'
+          runbook: monitoring.md#slow-or-overloading-clients
+      - alert: GarboardKeyServiceDown
+        expr: garboard_encryption_key_service_up == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} does not reach its key service: after a restart it could not read encrypted values.'
+          runbook: encryption.md#troubleshooting
+      - alert: GarboardValuesUnreadable
+        expr: garboard_encryption_unreadable_rows > 0
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $value }} encrypted values cannot be decrypted on {{ $labels.instance }}.'
+          runbook: encryption.md#troubleshooting
+      - alert: GarboardDataKeysPileUp
+        expr: garboard_encryption_epochs_in_use > 5
+        for: 1d
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $value }} data keys are in use on {{ $labels.instance }}: the re-encryption after a rotation does not finish.'
+          runbook: encryption.md#rotate-keys
+      - alert: GarboardBackupLate
+        expr: abs(time() - max by (job) (garboard_backup_saved_timestamp_seconds)) > 900
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: 'What was written in the last {{ $value | humanizeDuration }} is in no backup, or the clock of the member that writes them is wrong.'
+          runbook: backup-restore.md#monitoring
+      - alert: GarboardBackupUnproven
+        expr: abs(time() - max by (job) (garboard_backup_proven_timestamp_seconds)) > 172800
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: 'No backup was restored as a test for {{ $value | humanizeDuration }}.'
+          runbook: backup-restore.md#monitoring
+      - alert: GarboardBackupDiffers
+        expr: increase(garboard_backup_failed_tests_total[1h]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: 'A backup that was restored as a test is not what {{ $labels.instance }} has. A full backup follows.'
+          runbook: backup-restore.md#monitoring
+      - alert: GarboardBackupUnreadable
+        expr: garboard_backup_unreadable_files > 0
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $value }} files of the backup need a key that was retired.'
+          runbook: backup-restore.md#monitoring
+      - alert: GarboardBackupHasGap
+        expr: increase(garboard_backup_gaps_total[1h]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: 'Some revisions cannot be restored: the backup store was down for too long, or files or their key were lost.'
+          runbook: backup-restore.md#monitoring
+      - alert: GarboardCertificateExpires
+        expr: garboard_tls_expiry_timestamp_seconds - time() < 14 * 24 * 60 * 60
+        labels: {severity: warning}
+        annotations:
+          summary: 'The {{ $labels.use }} {{ $labels.file }} of {{ $labels.instance }} expires within 14 days.'
+          runbook: tls-and-auth.md#a-certificate-expires
+      - alert: GarboardTlsReloadFailed
+        expr: garboard_tls_reload_failed == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} cannot use its changed {{ $labels.use }} TLS files, and would fail to restart.'
+          runbook: tls-and-auth.md#a-reload-fails
+      - alert: GarboardMemberWaits
+        expr: garboard_self_managed_waiting == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.instance }} is not ready ({{ $labels.reason }}). Its log and /readyz name the command that decides.'
+          runbook: self-managed.md#when-a-member-waits
