@@ -76,6 +76,8 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
         }
     }
 
+    private static final String NOT_YET = "the key service has not been contacted yet";
+
     /** What is known of the service. {@code answeredMillis} is the time of the last good answer. */
     private record ServiceHealth(
             boolean everAnswered,
@@ -150,6 +152,16 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
         return health.failure() == null;
     }
 
+    /** Whether the key service has yet to be asked for the active data key. */
+    public boolean isPending() {
+        UnwrappedKeyring now = latest;
+        return health.failure() == null
+                && (now == null
+                        || now.failure(now.keyring().activeEpoch())
+                                .filter(failure -> NOT_YET.equals(failure.getMessage()))
+                                .isPresent());
+    }
+
     /** The keyring that was accepted last, whatever is unwrapped of it; null without one. */
     public @Nullable UnwrappedKeyring latest() {
         return latest;
@@ -198,8 +210,7 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
             throws KeyServiceException {
         Optional<KeyServiceException> failure =
                 known.keyring().id().equals(ring.id()) ? known.failure(epoch.number()) : Optional.empty();
-        throw failure.orElseGet(
-                () -> new KeyServiceException(UNAVAILABLE, "the key service has not been contacted yet"));
+        throw failure.orElseGet(() -> new KeyServiceException(UNAVAILABLE, NOT_YET));
     }
 
     /** Drops the keyring and wipes its seeds: there is no encryption any more. */

@@ -131,6 +131,9 @@ final class EncryptionController implements AutoCloseable {
         if (keyring == null) {
             return IDLE_MILLIS;
         }
+        if (unwrapper.isPending()) {
+            return POLL_MILLIS;
+        }
         if (keyring.newest().number() > keyring.activeEpoch()) {
             return activate(state, keyring);
         }
