@@ -133,6 +133,7 @@ class MemoryLimitTest {
     }
 
     @Test
+    @Tag("slow")
     void aMixOfLoadsEndsInResultsOrRefusals() throws Exception {
         SplittableRandom random = new SplittableRandom(SEED);
         ExecutorService threads = Executors.newCachedThreadPool();
