@@ -50,7 +50,7 @@ class MutationTest {
         Path folder = Files.createDirectories(directory.resolve(mutation.name()));
         mutation.compileInto(folder, CLASS_PATH);
         Path output = folder.resolve("output");
-        Process child = new ProcessBuilder(
+        ProcessBuilder builder = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-Xmx512m",
                         "-XX:TieredStopAtLevel=1",
@@ -66,8 +66,11 @@ class MutationTest {
                         "--seeds",
                         String.valueOf(SEEDS_MAX))
                 .redirectErrorStream(true)
-                .redirectOutput(output.toFile())
-                .start();
+                .redirectOutput(output.toFile());
+        if (mutation.file().contains("/selfmanaged/")) {
+            builder.command().add("--self-managed");
+        }
+        Process child = builder.start();
         try {
             assertThat(child.waitFor(5, TimeUnit.MINUTES))
                     .as("%s ends", mutation)

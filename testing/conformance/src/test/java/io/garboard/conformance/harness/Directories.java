@@ -7,12 +7,12 @@ import java.util.Comparator;
 import java.util.stream.Stream;
 
 /** Directories that tests make and leave nothing of. */
-final class Directories {
+public final class Directories {
 
     private Directories() {}
 
     /** Deletes it with all that is in it; what cannot be deleted stays. */
-    static void delete(Path directory) throws IOException {
+    public static void delete(Path directory) throws IOException {
         try (Stream<Path> files = Files.walk(directory)) {
             files.sorted(Comparator.reverseOrder())
                     .forEach(file -> file.toFile().delete());

@@ -42,7 +42,7 @@ class ManifestsTest {
     private static final Path ROOT = Binaries.repositoryRoot();
     private static final Path EXAMPLES = ROOT.resolve("examples/kubernetes");
 
-    /** Pod templates are only ever warned about. The CRD is a stand-in for the Prometheus Operator's. */
+    /** Pod templates are only ever warned about. The CRDs are stand-ins for the Prometheus Operator's. */
     private static final String SETUP = """
             apiVersion: v1
             kind: Namespace
@@ -57,6 +57,22 @@ class ManifestsTest {
               group: monitoring.coreos.com
               scope: Namespaced
               names: {kind: PodMonitor, plural: podmonitors}
+              versions:
+                - name: v1
+                  served: true
+                  storage: true
+                  schema:
+                    openAPIV3Schema:
+                      type: object
+                      properties: {spec: {type: object, x-kubernetes-preserve-unknown-fields: true}}
+            ---
+            apiVersion: apiextensions.k8s.io/v1
+            kind: CustomResourceDefinition
+            metadata: {name: prometheusrules.monitoring.coreos.com}
+            spec:
+              group: monitoring.coreos.com
+              scope: Namespaced
+              names: {kind: PrometheusRule, plural: prometheusrules}
               versions:
                 - name: v1
                   served: true
@@ -88,17 +104,17 @@ class ManifestsTest {
         Process local = startApiServer();
         create(SETUP);
         Await.until(PATIENCE, () -> "no PodMonitor API", () -> kubectl("api-resources")
-                .contains("PodMonitor"));
+                .matches("(?s).*PodMonitor.*PrometheusRule.*"));
 
         for (String mode : List.of("sidecar", "cluster", "proxy")) {
             create(render(mode, "--values=" + EXAMPLES.resolve("values/" + mode + ".yaml")));
         }
         String plain = render("plain", "--set=encryption.enabled=false");
         assertThatIOException()
-                .isThrownBy(() -> create(plain.replace("runAsNonRoot: true", ""), "--dry-run=server"))
+                .isThrownBy(() -> create(plain.replace("\"runAsNonRoot\":true,", ""), "--dry-run=server"))
                 .withMessageContaining("PodSecurity");
         assertThatIOException()
-                .isThrownBy(() -> create(plain.replace("fsGroup:", "fsGrop:"), "--dry-run=server"))
+                .isThrownBy(() -> create(plain.replace("\"fsGroup\":", "\"fsGrop\":"), "--dry-run=server"))
                 .withMessageContaining("unknown field");
         create(plain);
         create(Files.readString(EXAMPLES.resolve("sidecar.yaml")));
@@ -122,6 +138,9 @@ class ManifestsTest {
                         "encryptoin.enabled=true", "encryptoin",
                         "mode=proxy", "proxy.upstream is empty",
                         "proxy.upstream={https://etcd:2379}", "set mode=proxy",
+                        "replicas=3,selfManaged=false", "need self-managed members",
+                        "restore.id=tuesday", "there is no backup store",
+                        "continueFrom.id=friday,continueFrom.member=bad-1", "not one of the release's Pods",
                         "backend=rocksdb", "add its image to plugins",
                         "backup.store.type=s3,backup.store.secretAccessKey=hunter2", "put it in the keys Secret")
                 .forEach((values, error) -> assertThatIOException()
@@ -161,8 +180,12 @@ class ManifestsTest {
                 directory.toString(),
                 "/var/lib/garboard",
                 directory.resolve(name).toString(),
-                "$(POD_NAME)",
-                name,
+                "$(POD_NAME).strict.svc",
+                "127.0.0.1",
+                name + "-0.strict.svc",
+                "127.0.0.1",
+                "--name=$(POD_NAME)",
+                "--name=" + name + "-0",
                 "0.0.0.0",
                 "127.0.0.1",
                 ":2379",
@@ -174,6 +197,15 @@ class ManifestsTest {
         Files.writeString(
                 Files.createDirectories(directory.resolve("config")).resolve("encryption.yaml"),
                 substitute(kubectl("get", "cm/" + name, "-o=jsonpath={.data.encryption\\.yaml}"), substitutes));
+        Files.writeString(
+                Files.createDirectories(directory.resolve("members")).resolve("main.yaml"),
+                substitute(
+                        kubectl(
+                                "get",
+                                "cm/" + name + "-members",
+                                "--ignore-not-found",
+                                "-o=jsonpath={.data.main\\.yaml}"),
+                        substitutes));
         List<String> command = new ArrayList<>(Tool.GARBOARD.command());
         for (JsonElement argument : container.getAsJsonArray("args")) {
             command.add(substitute(argument.getAsString(), substitutes));

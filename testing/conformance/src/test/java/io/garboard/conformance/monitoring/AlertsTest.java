@@ -131,6 +131,8 @@ class AlertsTest {
         assertThat(metrics).hasSizeGreaterThan(20);
         // It has a series only while writes are refused.
         metrics.remove("garboard_writes_refused");
+        // Only self-managed members have it; SelfManagedTest awaits its alert.
+        metrics.remove("garboard_self_managed_waiting");
         for (String metric : metrics) {
             // A duration of which there has been none yet still has its buckets.
             assertThat(prometheus.labelsOf(metric)).contains("instance");

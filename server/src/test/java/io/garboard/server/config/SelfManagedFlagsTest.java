@@ -1,0 +1,85 @@
+package io.garboard.server.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.garboard.core.selfmanaged.ClusterGoal;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class SelfManagedFlagsTest {
+
+    private static final String ALONE = "initial-cluster: default=http://localhost:2380";
+
+    @TempDir
+    private Path directory;
+
+    private static SelfManagedFlags load(String... flags) throws Exception {
+        return ConfigLoader.validate(ConfigLoader.parse(List.of(flags), Map.of()))
+                .selfManaged();
+    }
+
+    private Path write(String text) throws Exception {
+        return Files.writeString(directory.resolve("file.yaml"), text);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            --restore-id=a                                                   | needs --self-managed
+            --self-managed --force-new-cluster                               | --continue-from-id
+            --self-managed --restore-id=a                                    | needs --backup-config
+            --self-managed --restore-to=2026-12-17T09:30:00Z                 | needs --restore-id
+            --self-managed --backup-config=b --restore-id=../a               | letters, digits
+            --self-managed --backup-config=b --restore-id=a --restore-to=noon | not a time with a zone
+            --self-managed --continue-from-id=a                              | give both
+            --self-managed --continue-from-id=a --continue-from-member=m9    | is not one of [default]
+            --self-managed --initial-cluster=m1=http://localhost:2380        | not under its --name
+            --self-managed --cluster-file=f --initial-cluster=a=http://a:1   | move it into that file
+            """)
+    void refuses(String flags, String error) {
+        assertThatThrownBy(() -> load(flags.split(" ", -1)))
+                .isInstanceOf(ConfigException.class)
+                .hasMessageContaining(error);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"2026-12-17T09:30:00Z", "'2026-12-17t09:30:00z'", "2026-12-17 10:30:00+01:00"})
+    void aRestoreIsOneKeyOfTheConfigFile(String time) throws Exception {
+        Path file = write("self-managed: true\nbackup-config: b\nrestore:\n  id: 2026\n  to: " + time);
+        assertThat(load("--config-file=" + file).first().restore())
+                .isEqualTo(new ClusterGoal.Restore("2026", Instant.parse("2026-12-17T09:30:00Z"), 0, ""));
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            restore: {id: a, time: 2026-12-17T09:30:00Z} | unknown key restore.time
+            restor: {id: a}                              | unknown key restor
+            data-dir: d                                  | but not data-dir
+            """)
+    void aMistakeInTheClusterFileIsNotIgnored(String line, String error) throws Exception {
+        Path file = write(ALONE + "\n" + line);
+        assertThatThrownBy(() -> load("--self-managed", "--backup-config=b", "--cluster-file=" + file))
+                .hasMessageContaining(error);
+    }
+
+    @Test
+    void theClusterFileCountsOnceItIsValidAndHasStoppedChanging() throws Exception {
+        ClusterFileWatch watch = new ClusterFileWatch(load("--self-managed", "--cluster-file=" + write(ALONE)));
+        write(ALONE + ",m2=http://m2:2380");
+        assertThat(watch.get().members()).hasSize(1);
+        assertThat(watch.get().members()).hasSize(2);
+        for (String broken : List.of("", "initial-cluster: m2", "{")) {
+            write(broken);
+            assertThat(List.of(watch.get(), watch.get()))
+                    .allMatch(goal -> goal.members().size() == 2);
+        }
+    }
+}
