@@ -40,3 +40,9 @@
     {{- fail (printf "continueFrom.member %s is not one of the release's Pods, such as %s-0: correct it, or remove continueFrom" .member $.Release.Name) }}
   {{- end }}
 {{- end }}
+{{- if and (ne $v.mode "proxy") (not (include "garboard.selfManaged" .)) }}
+  {{- $size := (lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name).spec | default dict | dig "replicas" 0 | int }}
+  {{- if and $size (ne $size (include "garboard.replicas" . | int)) }}
+    {{- fail (printf "the release has %d members: set replicas=%s before selfManaged=false" $size (include "garboard.replicas" .)) }}
+  {{- end }}
+{{- end }}

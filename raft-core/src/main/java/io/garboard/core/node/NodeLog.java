@@ -258,8 +258,9 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
             if (applied < log.firstIndex() - 1
                     || (state.isRebuilding()
                             && log.lastIndex() < known.missing().index())) {
-                throw new IOException("this member's storage engine is incomplete, and only the other members have the"
-                        + " rest: use --force-new-cluster on another member, or restore a backup");
+                throw new UnusableDataException(
+                        "this member's storage engine is incomplete, and only the other members have the"
+                                + " rest: use --force-new-cluster on another member, or restore a backup");
             }
             long index = log.lastIndex() + 1;
             // A term of its own: no other member has another entry of this index and term.

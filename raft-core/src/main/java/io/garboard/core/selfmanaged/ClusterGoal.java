@@ -29,6 +29,10 @@ public record ClusterGoal(
      */
     public record Restore(String id, @Nullable Instant to, long revision, String timeline) {
         String decision() {
+            return decision(id);
+        }
+
+        static String decision(String id) {
             return "restore-" + id;
         }
     }

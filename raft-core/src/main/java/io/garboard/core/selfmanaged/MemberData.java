@@ -52,7 +52,7 @@ public final class MemberData {
     /** Of a member that does not run. Data that was set aside still counts: it may be the last copy. */
     State state() throws IOException {
         if (hasWal()) {
-            return volume.wal().contains(OBSOLETE) ? State.UNUSABLE : State.STOPPED;
+            return isObsolete() ? State.UNUSABLE : State.STOPPED;
         }
         return volume.hasEngine() || volume.hasSetAside() ? State.UNUSABLE : State.EMPTY;
     }
@@ -63,7 +63,8 @@ public final class MemberData {
                 ? "it was removed from its cluster, or replaced by a restore"
                 : volume.hasEngine()
                         ? "there is no WAL in " + volume.wal().directory()
-                        : "it was set aside for a replacement that did not finish";
+                        : "a replacement did not finish; the earlier data directory is in "
+                                + volume.root().directory().resolve("set-aside");
     }
 
     private boolean hasWal() throws IOException {
@@ -108,6 +109,10 @@ public final class MemberData {
     void formed() throws IOException {
         volume.deleteSetAside();
         volume.wal().remove(FORMING);
+    }
+
+    public boolean isObsolete() throws IOException {
+        return volume.wal().contains(OBSOLETE);
     }
 
     /** Any thread. */

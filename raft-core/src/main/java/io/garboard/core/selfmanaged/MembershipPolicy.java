@@ -123,8 +123,8 @@ record MembershipPolicy(
     private @Nullable Step add() {
         List<ManagedStatus> rivals =
                 peers.where(peer -> Survey.hasUsableData(peer) && peer.getClusterId() != own.getClusterId());
-        if (own.getForming() && !rivals.isEmpty()) {
-            return new Idle(Survey.names(rivals) + " have another cluster's data, so this new one does not grow");
+        if (rivals.stream().anyMatch(rival -> own.getForming() || rival.getLeader())) {
+            return new Idle(Survey.names(rivals) + " have another cluster's data, so this one does not grow");
         }
         Step blocked = null;
         for (ManagedStatus candidate : candidates()) {

@@ -43,7 +43,10 @@ public final class Reconciler {
     private volatile ClusterGoal goal;
     private volatile List<String> decisions;
     private volatile boolean forming;
-    private long ledNanos;
+    /** When a leader was last seen or looked for. */
+    private long soughtNanos;
+
+    private long leaderSeenNanos;
     private boolean seekingLeader;
 
     Reconciler(
@@ -65,7 +68,8 @@ public final class Reconciler {
         this.goal = goals.get();
         this.decisions = data.decisions();
         this.forming = data.isForming();
-        this.ledNanos = nanoClock.getAsLong();
+        this.soughtNanos = nanoClock.getAsLong();
+        this.leaderSeenNanos = soughtNanos;
         log.set(forming ? formingWait() : null);
     }
 
@@ -112,17 +116,18 @@ public final class Reconciler {
         // A learner never times its leader out.
         boolean led = node.leaderId() != 0 && !node.isLearner();
         if (led) {
-            ledNanos = now;
+            soughtNanos = now;
+            leaderSeenNanos = now;
             log.set(forming ? formingWait() : null);
         }
         if (node.isLeader()) {
             dismissContinueFrom();
         }
-        seekingLeader = pendingContinueFrom() != null || now - ledNanos >= LEADERLESS_NANOS;
+        seekingLeader = pendingContinueFrom() != null || now - soughtNanos >= LEADERLESS_NANOS;
         if (!seekingLeader) {
             return leader.targets(goal);
         }
-        ledNanos = now;
+        soughtNanos = now;
         return Stream.concat(
                         goal.except(name).stream().<List<String>>map(ManagedMember::getPeerUrlsList),
                         member.members().stream()
@@ -138,10 +143,11 @@ public final class Reconciler {
             leader.step(status(), goal, peers);
         } else if (member.status().isLeader() || !peers.where(this::isOwnLeader).isEmpty()) {
             log.set(forming ? formingWait() : null);
+            leaderSeenNanos = nanoClock.getAsLong();
             dismissContinueFrom();
-        } else if (continueFrom != null) {
+        } else if (continueFrom != null && nanoClock.getAsLong() - leaderSeenNanos >= LEADERLESS_NANOS) {
             restart.accept("the cluster is to continue from " + continueFrom.member());
-        } else {
+        } else if (continueFrom == null) {
             log.set(diagnose(peers));
         }
     }
@@ -209,6 +215,9 @@ public final class Reconciler {
                 findings.add(other.getName() + (Survey.hasUsableData(peer) ? " is stopped" : " has no usable data"));
             }
         }
-        return Waiting.noQuorum(findings.isEmpty() ? "no leader is elected" : String.join("; ", findings), name);
+        List<ManagedStatus> survivors = new ArrayList<>(peers.where(Survey::hasUsableData));
+        survivors.add(status());
+        return Waiting.noQuorum(
+                findings.isEmpty() ? "no leader is elected" : String.join("; ", findings), Survey.newest(survivors));
     }
 }

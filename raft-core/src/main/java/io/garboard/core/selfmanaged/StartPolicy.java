@@ -100,7 +100,7 @@ record StartPolicy(
         if (!survivors.isEmpty()) {
             return Waiting.noQuorum(
                     "of the members that answer, " + names(survivors) + " have data, and none is a self-managed leader",
-                    names(survivors).get(0));
+                    Survey.newest(survivors));
         }
         for (ManagedMember other : goal.except(own.getName())) {
             if (peers.of(other) == null) {
@@ -204,7 +204,10 @@ record StartPolicy(
 
     private @Nullable Waiting obstacleToRestore(ClusterGoal.Restore setting) {
         if (Survey.ownUrls(own).isEmpty()) {
-            return unwanted();
+            // Its data could form the old cluster again, so it has not left until that is marked obsolete.
+            return own.getState() != State.STOPPED
+                    ? unwanted()
+                    : new Waiting(Reason.RESTORE, "this member leaves once restore " + setting.id() + " is done");
         }
         for (ManagedMember other : goal.except(own.getName())) {
             ManagedStatus peer = peers.of(other);
@@ -236,7 +239,16 @@ record StartPolicy(
             // The others found the setting unnecessary when they had a quorum.
             boolean spent =
                     cluster.stream().anyMatch(peer -> peer.getDecisionsList().contains(setting.decision()));
-            return spent ? new NoteDecision(setting.decision()) : new Start(true);
+            if (spent) {
+                return new NoteDecision(setting.decision());
+            }
+            // Members that run may be about to elect a leader, and would then serve beside this one.
+            return quiet && cluster.stream().noneMatch(peer -> peer.getState() == State.RUNNING)
+                    ? new Start(true)
+                    : hold(
+                            new Waiting(
+                                    Reason.CONTINUE_FROM,
+                                    "the cluster continues from this member once no other runs: restart them with the setting"));
         }
         return hold(new Waiting(
                 Reason.CONTINUE_FROM,
@@ -253,7 +265,7 @@ record StartPolicy(
         return new Waiting(
                 Reason.BACKUP_STORE,
                 "the backup store may hold this cluster's data, but cannot be read: " + listing.detail()
-                        + ". Fix the store or --backup-config");
+                        + ". Fix the store, or fix --backup-config and restart");
     }
 
     private static Wait hold(Waiting waiting) {

@@ -225,7 +225,13 @@ public final class Startup {
 
     private @Nullable Plan restore(ManagedStatus own, ClusterGoal.@Nullable Restore setting) throws IOException {
         if (isOver(restoreFailure)) {
-            await(own, new Waiting(Reason.FORMING, "restoring from the backup store"), false);
+            if (restoreFailure == null) {
+                await(own, new Waiting(Reason.FORMING, "restoring from the backup store"), false);
+            }
+            // A rollback of the configuration can bring an earlier setting back.
+            backups.list().restoreIds().stream()
+                    .filter(id -> !id.isEmpty())
+                    .forEach(id -> decisions.add(ClusterGoal.Restore.decision(id)));
             try {
                 backups.restore(setting, founding(own), () -> {
                     if (!isQuiet()) {
@@ -276,7 +282,7 @@ public final class Startup {
                 String text = diverged
                         ? "this member has committed entries that its cluster lacks. To keep them, stop the others and set"
                                 + " continue-from: {id: NAME, member: " + name
-                                + "}; to drop them, move its data directory aside"
+                                + "}; to drop them, move its data and WAL directories aside"
                         : String.valueOf(failure.getMessage());
                 LOG.error("cannot start on this data: {}", text);
                 startFailure = new Failure(text, !diverged, nanoClock.getAsLong());

@@ -3,6 +3,7 @@ package io.garboard.core.selfmanaged;
 import io.garboard.core.peer.wire.ManagedMember;
 import io.garboard.core.peer.wire.ManagedStatus;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -42,6 +43,12 @@ public record Survey(Map<List<String>, ManagedStatus> answers, Map<List<String>,
 
     static List<String> names(List<ManagedStatus> statuses) {
         return statuses.stream().map(ManagedStatus::getName).distinct().sorted().toList();
+    }
+
+    /** The name of the one that has applied the most. There must be one. */
+    static String newest(List<ManagedStatus> statuses) {
+        return Collections.max(statuses, Comparator.comparingLong(ManagedStatus::getAppliedIndex))
+                .getName();
     }
 
     static boolean hasUsableData(ManagedStatus status) {

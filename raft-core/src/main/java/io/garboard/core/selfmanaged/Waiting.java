@@ -43,6 +43,6 @@ public record Waiting(Reason reason, String text) {
         return new Waiting(
                 Reason.SEVERAL_CLUSTERS,
                 finding + " belong to different clusters. Check --initial-cluster, then stop the stale members and move"
-                        + " their data directories aside");
+                        + " their data and WAL directories aside");
     }
 }

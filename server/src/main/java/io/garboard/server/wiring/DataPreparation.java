@@ -39,6 +39,10 @@ final class DataPreparation {
             etcd.warnOfEtcdsFiles();
             data = DataDirectory.open(config.dataDir(), config.walDir());
             finishReplacement(config, data);
+            if (config.selfManaged() != null && new MemberData(new DirectoryVolume(data)).isObsolete()) {
+                // It is never opened again, so its plug-in may be gone.
+                return new Prepared(data, wanted);
+            }
             StateMachineStorageProvider current = BackendChoice.current(data, catalog);
             if (current != null && !config.backendNamed()) {
                 return new Prepared(data, current);

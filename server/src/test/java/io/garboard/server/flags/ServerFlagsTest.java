@@ -148,6 +148,14 @@ class ServerFlagsTest {
             "kubernetes-prefix",
             "prefix-quota",
             "auto-defrag",
+            "self-managed",
+            "cluster-file",
+            "restore-id",
+            "restore-to",
+            "restore-to-revision",
+            "restore-timeline",
+            "continue-from-id",
+            "continue-from-member",
             // Without a limit in etcd; see docs/compatibility.md.
             "max-concurrent-streams",
             // These three have defaults that do not fit a line or are not in every release.

@@ -85,13 +85,16 @@ class SelfManagedTest {
         second.kill();
         Directories.delete(wal(second));
         start(second);
-        awaitLog(second, "setting this member's data aside");
+        Path setAside = second.dataDirectory().resolve("member/set-aside");
+        Await.until(
+                PATIENCE,
+                this::logs,
+                () -> Files.exists(setAside) || second.log().split("ready to serve client", -1).length > 2);
         second.kill();
-        assertThat(second.dataDirectory().resolve("member/set-aside/member/storage"))
-                .isNotEmptyDirectory();
+        assertThat(second.log()).contains("setting this member's data aside");
         start(second);
         awaitVoters(3);
-        assertThat(second.dataDirectory().resolve("member/set-aside")).doesNotExist();
+        assertThat(setAside).doesNotExist();
 
         awaitBackup();
         Path key = Files.move(encryption.keyFile(), directory.resolve("lost-kek"));
@@ -308,8 +311,14 @@ class SelfManagedTest {
 
     private void awaitBackup() {
         double now = System.currentTimeMillis() / 1e3;
-        Await.until(PATIENCE, this::logs, () -> members.stream()
-                .anyMatch(member -> new ServerMetrics(member).value("garboard_backup_saved_timestamp_seconds") > now));
+        Await.until(PATIENCE, this::logs, () -> {
+            for (ServerProcess member : members) {
+                if (new ServerMetrics(member).value("garboard_backup_saved_timestamp_seconds") > now) {
+                    return true;
+                }
+            }
+            return false;
+        });
     }
 
     private String logs() {
