@@ -148,10 +148,9 @@ public final class SelfManagedFlags {
             throw new ConfigException("give either --restore-to or --restore-to-revision");
         }
         try {
-            // YAML and date --rfc-3339 put a space before the time.
-            Instant time = to.isEmpty()
-                    ? null
-                    : Instant.parse(to.replaceFirst(" ", "T").toUpperCase(Locale.ROOT));
+            // YAML and date --rfc-3339 put a space before the time, and %z has no colon.
+            String text = to.replaceFirst(" ", "T").replaceFirst("([+-]\\d\\d)(\\d\\d)$", "$1:$2");
+            Instant time = to.isEmpty() ? null : Instant.parse(text.toUpperCase(Locale.ROOT));
             return new ClusterGoal.Restore(
                     id(values, "restore-id"),
                     time,

@@ -51,7 +51,13 @@ class SelfManagedFlagsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"2026-12-17T09:30:00Z", "'2026-12-17t09:30:00z'", "2026-12-17 10:30:00+01:00"})
+    @ValueSource(
+            strings = {
+                "2026-12-17T09:30:00Z",
+                "'2026-12-17t09:30:00z'",
+                "2026-12-17 10:30:00+01:00",
+                "2026-12-17T08:30:00-0100"
+            })
     void aRestoreIsOneKeyOfTheConfigFile(String time) throws Exception {
         Path file = write("self-managed: true\nbackup-config: b\nrestore:\n  id: 2026\n  to: " + time);
         assertThat(load("--config-file=" + file).first().restore())
