@@ -118,7 +118,10 @@ final class ManagedMachine implements Volume {
 
     @Override
     public void deleteSetAside() throws IOException {
-        require(!life.member.isLearner(), name + " deletes its old data before it is a voter");
+        // The applied membership: after a restart, the Raft loop's can be a step behind.
+        boolean voter = life.member.membership().members().stream()
+                .anyMatch(member -> member.id() == identity.memberId() && !member.learner());
+        require(voter, name + " deletes its old data before it is a voter");
         disk.operation(true);
         setAside = false;
     }
