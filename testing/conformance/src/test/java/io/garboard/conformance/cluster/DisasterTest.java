@@ -53,6 +53,7 @@ class DisasterTest {
     private volatile boolean loaded;
 
     @Test
+    @Tag("slow")
     void whatWasSavedIsBack() throws Exception {
         EncryptionFiles keys = new EncryptionFiles(directory);
         try (S3TestServer s3 = S3TestServer.start(directory.resolve("s3"))) {

@@ -55,6 +55,7 @@ class SelfManagedTest {
     }
 
     @Test
+    @Tag("slow")
     void aClusterReplacesItsMembersAndRestoresItself() throws Exception {
         usePeerTls();
         EncryptionFiles encryption = new EncryptionFiles(directory);

@@ -37,6 +37,7 @@ final class SickMemberTest {
 
     @Test
     @SuppressWarnings("try") // the disk is slow while the resource is open
+    @Tag("slow")
     void theFaultIsAvoidedAndNamed(@TempDir Path directory) throws Exception {
         assumeThat(Browser.isInstalled() && Binaries.isInstalled("prometheus") && SlowDisk.isAvailable())
                 .as("root, with chromium, prometheus and strace on the PATH")

@@ -60,6 +60,7 @@ class LocksInAClusterTest {
     }
 
     @Test
+    @Tag("slow")
     void aLockHasOneOwnerWhoeverLeadsTheCluster() throws Exception {
         play((cluster, endpoints) -> {
             AtomicInteger inside = new AtomicInteger();

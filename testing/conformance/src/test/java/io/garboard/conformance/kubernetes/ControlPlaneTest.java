@@ -42,6 +42,7 @@ class ControlPlaneTest {
     }
 
     @Test
+    @Tag("slow")
     void norIsItOnEtcd() throws Exception {
         assumeThat(ControlPlane.isInstalled()).as("a control plane on the PATH").isTrue();
         run(List.of(ETCD, ETCD, ETCD));

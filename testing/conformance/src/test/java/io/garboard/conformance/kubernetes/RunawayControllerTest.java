@@ -46,6 +46,7 @@ class RunawayControllerTest {
     private int writes;
 
     @Test
+    @Tag("slow")
     void theClusterWorksOnAndRecoversByItself() throws Exception {
         assumeThat(ControlPlane.isInstalled()).as("a control plane on the PATH").isTrue();
         Certificates certificates = new Certificates(directory);

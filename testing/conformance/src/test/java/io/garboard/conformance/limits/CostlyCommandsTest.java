@@ -140,6 +140,7 @@ class CostlyCommandsTest {
     }
 
     @Test
+    @Tag("slow")
     void aClusterStaysEqual() throws Exception {
         ServerKind kind = ServerKind.firstUnderTest();
         try (ClusterProcesses cluster = ClusterProcesses.launch(kind, 3, "--backend-batch-interval", "1h")) {

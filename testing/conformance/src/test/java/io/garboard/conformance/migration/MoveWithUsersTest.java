@@ -56,6 +56,7 @@ class MoveWithUsersTest {
     }
 
     @Test
+    @Tag("slow")
     void proxiesHaveAUserOfTheirOwn() throws Exception {
         EncryptionFiles files = new EncryptionFiles(directory);
         files.configure(List.of("/registry/secrets/"));

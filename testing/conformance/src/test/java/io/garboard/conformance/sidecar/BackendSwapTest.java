@@ -43,6 +43,7 @@ class BackendSwapTest {
     }
 
     @Test
+    @Tag("slow")
     void anEncryptedMemberOfAClusterKeepsEverything() throws Exception {
         EncryptionFiles keys = new EncryptionFiles(directory);
         keys.configure(List.of("secrets/"));
