@@ -50,20 +50,58 @@ class StartPolicyTest {
                 answers.put(WANTED.get(i).getPeerUrlsList(), status(i, kinds.get(i)));
             }
         }
+        ClusterGoal goal = new ClusterGoal(WANTED, true, true, null, null);
+
+        assertThat(decide(status(self, kinds.get(self)), goal, answers, true, store))
+                .isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "SILENT, true, Start",
+        "STOPPED, true, Start",
+        "RUNNING, true, CONTINUE_FROM",
+        "SILENT, false, CONTINUE_FROM"
+    })
+    void aSurvivorContinuesOnlyOnceNoOtherMemberRuns(String other, boolean quiet, String expected) {
+        Map<List<String>, ManagedStatus> answers =
+                other.equals("SILENT") ? Map.of() : Map.of(WANTED.get(1).getPeerUrlsList(), status(1, other));
+        ClusterGoal goal = new ClusterGoal(WANTED, true, true, null, new ClusterGoal.ContinueFrom("a", "m1"));
+
+        assertThat(decide(status(0, "STOPPED"), goal, answers, quiet, Backups.Histories.NONE))
+                .isEqualTo(expected);
+    }
+
+    /** UNWANTED tells the others that it has left, while its data could still form the old cluster. */
+    @ParameterizedTest
+    @CsvSource({"STOPPED, RESTORE", "EMPTY, UNWANTED"})
+    void aMemberWithDataHasNotLeftUntilTheRestoreIsDone(String state, String expected) {
+        List<ManagedMember> wanted = WANTED.subList(0, 1);
+        ManagedStatus own =
+                status(2, state).toBuilder().clearWanted().addAllWanted(wanted).build();
+        ClusterGoal goal = new ClusterGoal(wanted, true, true, new ClusterGoal.Restore("a", null, 0, ""), null);
+
+        assertThat(decide(own, goal, Map.of(), true, Backups.Histories.ONE)).isEqualTo(expected);
+    }
+
+    private static String decide(
+            ManagedStatus own,
+            ClusterGoal goal,
+            Map<List<String>, ManagedStatus> answers,
+            boolean quiet,
+            Backups.Histories store) {
         StartPolicy.Action action = new StartPolicy(
-                        status(self, kinds.get(self)),
+                        own,
                         CANDIDATE,
                         "",
-                        new ClusterGoal(WANTED, true, true, null, null),
+                        goal,
                         new Survey(answers, Map.of()),
-                        true,
+                        quiet,
                         () -> new Backups.Listing(store, "", Set.of()))
                 .decide();
-        assertThat(
-                        action instanceof StartPolicy.Wait wait
-                                ? wait.waiting().reason().name()
-                                : action.getClass().getSimpleName())
-                .isEqualTo(expected);
+        return action instanceof StartPolicy.Wait wait
+                ? wait.waiting().reason().name()
+                : action.getClass().getSimpleName();
     }
 
     private static ManagedStatus status(int number, String kind) {
