@@ -27,6 +27,7 @@
     <module>backend-sqlite</module>
     <module>encryption</module>
     <module>ops/backup</module>
+    <module>ops/kubernetes-objects</module>
     <module>ops/console</module>
     <module>ops/migration</module>
     <module>testing/s3-test-server</module>
@@ -391,6 +392,11 @@
       <dependency>
         <groupId>io.garboard</groupId>
         <artifactId>migration</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.garboard</groupId>
+        <artifactId>kubernetes-objects</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -2,7 +2,6 @@ package io.garboard.console;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.garboard.console.kubernetes.ObjectText;
 import io.garboard.console.wire.ObjectResponse;
 import io.garboard.console.wire.ObjectVersion;
 import io.garboard.core.error.EtcdError;
@@ -10,6 +9,7 @@ import io.garboard.core.service.KubernetesKey;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.etcd.wire.RangeResponse;
+import io.garboard.kubernetes.ObjectText;
 import java.io.IOException;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;

@@ -1,4 +1,4 @@
-package io.garboard.console.kubernetes;
+package io.garboard.kubernetes;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;

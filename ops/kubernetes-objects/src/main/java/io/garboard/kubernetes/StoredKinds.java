@@ -1,4 +1,4 @@
-package io.garboard.console.kubernetes;
+package io.garboard.kubernetes;
 
 import static java.util.Map.entry;
 

@@ -1,4 +1,4 @@
-package io.garboard.console.kubernetes;
+package io.garboard.kubernetes;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.Descriptor;
