@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +22,11 @@ final class JsonFields {
             .streamReadConstraints(
                     StreamReadConstraints.builder().maxNestingDepth(MAX_DEPTH).build())
             .build();
+
+    /** A definition's schema may nest deeper than anything that is shown. */
+    private static final JsonFactory DEEP_JSON = new JsonFactory();
+
+    private static final Set<String> HEAD = Set.of("apiVersion", "kind", "metadata");
 
     private final JsonParser json;
     private int values;
@@ -39,6 +45,27 @@ final class JsonFields {
             Map<String, @Nullable Object> fields = reader.object();
             if (reader.values < YamlText.MAX_VALUES && json.nextToken() != null) {
                 throw new IOException("more than an object in JSON");
+            }
+            return fields;
+        }
+    }
+
+    /** Reads only an object's type and metadata, however large the rest is. */
+    static Map<String, @Nullable Object> readHead(ByteString text) throws IOException {
+        try (JsonParser json = DEEP_JSON.createParser(text.newInput())) {
+            if (json.nextToken() != JsonToken.START_OBJECT) {
+                throw new IOException("no object in JSON");
+            }
+            JsonFields reader = new JsonFields(json);
+            Map<String, @Nullable Object> fields = new TreeMap<>();
+            while (fields.size() < HEAD.size() && json.nextToken() == JsonToken.FIELD_NAME) {
+                String name = json.currentName();
+                json.nextToken();
+                if (HEAD.contains(name)) {
+                    fields.put(name, reader.value());
+                } else {
+                    json.skipChildren();
+                }
             }
             return fields;
         }

@@ -18,7 +18,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Secrets are shown like everything else: the caller keeps them away. Without state, so for any thread.
  */
 public final class ObjectText {
-    private static final ByteString PROTOBUF_MARK = ByteString.copyFromUtf8("k8s\0");
     private static final ByteString JSON_MARK = ByteString.copyFromUtf8("{");
 
     private ObjectText() {}
@@ -28,8 +27,8 @@ public final class ObjectText {
      * whatever the value. What is longer than 256 Ki characters is cut, and its last line says so.
      */
     public static String yaml(ByteString value) {
-        if (value.startsWith(PROTOBUF_MARK)) {
-            return protobuf(value.substring(PROTOBUF_MARK.size()));
+        if (value.startsWith(Envelope.MARK)) {
+            return protobuf(value);
         }
         if (value.startsWith(JSON_MARK)) {
             try {
@@ -46,22 +45,18 @@ public final class ObjectText {
                 && value.toStringUtf8().chars().allMatch(c -> !Character.isISOControl(c) || "\t\n\r".indexOf(c) >= 0);
     }
 
-    private static String protobuf(ByteString envelope) {
+    private static String protobuf(ByteString value) {
         try {
-            Map<String, @Nullable Object> unknown = MessageFields.read(envelope, StoredKinds.ENVELOPE);
-            ByteString raw = (ByteString) unknown.getOrDefault("raw", ByteString.EMPTY);
-            String apiVersion = String.valueOf(unknown.get("apiVersion"));
-            String kind = String.valueOf(unknown.get("kind"));
-            Optional<Descriptor> type = StoredKinds.find(apiVersion, kind);
+            Envelope envelope = Envelope.read(value);
+            Optional<Descriptor> type = envelope.type();
             if (type.isEmpty()) {
-                return comment(raw, "of a kind that is not known here: " + apiVersion + " " + kind);
+                return comment(
+                        envelope.raw(),
+                        "of a kind that is not known here: " + envelope.apiVersion() + " " + envelope.kind());
             }
-            Map<String, @Nullable Object> fields = MessageFields.read(raw, type.get());
-            fields.put("apiVersion", apiVersion);
-            fields.put("kind", kind);
-            return object(fields);
+            return object(envelope.fields(type.get()));
         } catch (IOException e) {
-            return comment(envelope, "of a damaged Kubernetes object");
+            return comment(value.substring(Envelope.MARK.size()), "of a damaged Kubernetes object");
         }
     }
 

@@ -4,6 +4,7 @@ import static java.util.Map.entry;
 
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FileDescriptor;
+import io.kubernetes.client.proto.Meta;
 import io.kubernetes.client.proto.Runtime;
 import io.kubernetes.client.proto.V1;
 import io.kubernetes.client.proto.V1Admissionregistration;
@@ -38,6 +39,9 @@ import java.util.function.Supplier;
 final class StoredKinds {
     /** What is around each object. */
     static final Descriptor ENVELOPE = Runtime.getDescriptor().findMessageTypeByName("Unknown");
+
+    /** Reads the metadata of any kind, which is always field 1. */
+    static final Descriptor METADATA = Meta.getDescriptor().findMessageTypeByName("PartialObjectMetadata");
 
     // Suppliers, since each loads its file's descriptors, and a cluster needs few of them.
     private static final Map<String, Supplier<FileDescriptor>> FILES = Map.ofEntries(

@@ -1,0 +1,104 @@
+package io.garboard.kubernetes;
+
+import com.google.protobuf.ByteString;
+import java.io.IOException;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** A decoded object, or a part of one, with the field names of its JSON. Absent fields read as empty. */
+public record KubernetesObject(Map<?, ?> fields) {
+    public static final KubernetesObject NONE = new KubernetesObject(Map.of());
+
+    /** Decodes a stored value; only its head if the kind is unknown. {@link #NONE} if it is encrypted or no object. */
+    public static KubernetesObject of(ByteString value) {
+        KubernetesObject whole = decode(value, true);
+        return whole.isObject() ? whole : headOf(value);
+    }
+
+    /** Decodes only {@code apiVersion}, {@code kind} and {@code metadata}. */
+    public static KubernetesObject headOf(ByteString value) {
+        return decode(value, false);
+    }
+
+    private static KubernetesObject decode(ByteString value, boolean whole) {
+        try {
+            KubernetesObject object = NONE;
+            if (value.startsWith(Envelope.MARK)) {
+                Envelope envelope = Envelope.read(value);
+                object = new KubernetesObject(
+                        envelope.fields(whole ? envelope.type().orElse(StoredKinds.METADATA) : StoredKinds.METADATA));
+            } else if (!value.isEmpty() && value.byteAt(0) == '{') {
+                object = new KubernetesObject(whole ? JsonFields.read(value) : JsonFields.readHead(value));
+            }
+            return object.isObject() ? object : NONE;
+        } catch (IOException e) {
+            return NONE;
+        }
+    }
+
+    public boolean isObject() {
+        return !text("kind").isEmpty() && fields.get("metadata") instanceof Map<?, ?>;
+    }
+
+    public String uid() {
+        return text("metadata", "uid");
+    }
+
+    public boolean isTerminating() {
+        return !text("metadata", "deletionTimestamp").isEmpty();
+    }
+
+    /** A string, number or boolean. */
+    public String text(String... path) {
+        Object value = at(path);
+        return value instanceof String || value instanceof Number || value instanceof Boolean ? value.toString() : "";
+    }
+
+    /** 0 if the field is no number. */
+    public long number(String... path) {
+        try {
+            return Long.parseLong(text(path));
+        } catch (NumberFormatException e) {
+            return 0;
+        }
+    }
+
+    public Optional<Instant> time(String... path) {
+        try {
+            return Optional.of(text(path)).filter(text -> !text.isEmpty()).map(Instant::parse);
+        } catch (DateTimeParseException e) {
+            return Optional.empty();
+        }
+    }
+
+    public KubernetesObject object(String... path) {
+        return at(path) instanceof Map<?, ?> map ? new KubernetesObject(map) : NONE;
+    }
+
+    public List<KubernetesObject> objects(String... path) {
+        return list(path)
+                .map(item -> item instanceof Map<?, ?> map ? new KubernetesObject(map) : NONE)
+                .toList();
+    }
+
+    public List<String> texts(String... path) {
+        return list(path).map(String::valueOf).toList();
+    }
+
+    private Stream<?> list(String... path) {
+        return at(path) instanceof List<?> list ? list.stream() : Stream.empty();
+    }
+
+    private @Nullable Object at(String... path) {
+        Object value = fields;
+        for (String name : path) {
+            value = value instanceof Map<?, ?> map ? map.get(name) : null;
+        }
+        return value;
+    }
+}
