@@ -4,10 +4,8 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
@@ -26,7 +24,7 @@ public final class BoltFile implements Closeable {
     private static final int PAGE_BYTES_MAX = PAGE_BYTES_MIN << 15;
 
     private final Path path;
-    private final FileChannel channel;
+    private final BoltSource channel;
     private final int pageBytes;
     private final long pages;
     private final TreeMap<String, BucketRoot> buckets = new TreeMap<>();
@@ -38,7 +36,7 @@ public final class BoltFile implements Closeable {
     /** Where a bucket's rows are: on a page, or, if there are few, beside its name. */
     private record BucketRoot(long page, @Nullable ByteBuffer inline) {}
 
-    private BoltFile(Path path, FileChannel channel, Meta meta) {
+    private BoltFile(Path path, BoltSource channel, Meta meta) {
         this.path = path;
         this.channel = channel;
         this.pageBytes = meta.pageBytes;
@@ -51,7 +49,11 @@ public final class BoltFile implements Closeable {
      * @throws BoltFormatException if it is no such file, or damaged there
      */
     public static BoltFile open(Path path) throws IOException {
-        FileChannel channel = FileChannel.open(path, StandardOpenOption.READ);
+        return open(path, BoltSource.open(path));
+    }
+
+    /** The same from any source, which is closed with the result or on failure. {@code path} is for errors. */
+    public static BoltFile open(Path path, BoltSource channel) throws IOException {
         boolean done = false;
         try {
             Meta meta = Meta.find(path, channel);
@@ -164,7 +166,7 @@ public final class BoltFile implements Closeable {
         }
     }
 
-    private static void readFully(FileChannel channel, ByteBuffer target, long position) throws IOException {
+    private static void readFully(BoltSource channel, ByteBuffer target, long position) throws IOException {
         long at = position;
         while (target.hasRemaining()) {
             int read = channel.read(target, at);
@@ -192,7 +194,7 @@ public final class BoltFile implements Closeable {
     private record Meta(int pageBytes, long root, long pages, long transaction) {
 
         /** The newer of the two. The second lies behind the first, whose size only a valid one tells. */
-        static Meta find(Path path, FileChannel channel) throws IOException {
+        static Meta find(Path path, BoltSource channel) throws IOException {
             Meta first = read(channel, 0);
             Meta second = first == null ? null : read(channel, first.pageBytes);
             for (int size = PAGE_BYTES_MIN; first == null && second == null && size <= PAGE_BYTES_MAX; size *= 2) {
@@ -211,7 +213,7 @@ public final class BoltFile implements Closeable {
             return newer;
         }
 
-        private static @Nullable Meta read(FileChannel channel, long position) throws IOException {
+        private static @Nullable Meta read(BoltSource channel, long position) throws IOException {
             ByteBuffer page = ByteBuffer.allocate(Format.META_BYTES).order(ByteOrder.LITTLE_ENDIAN);
             readFully(channel, page, position);
             if (page.hasRemaining()

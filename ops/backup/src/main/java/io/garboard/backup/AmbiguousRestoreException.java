@@ -11,7 +11,7 @@ public final class AmbiguousRestoreException extends IOException {
     private final String summary;
     private final transient List<String> choices;
 
-    AmbiguousRestoreException(String summary, List<String> choices) {
+    public AmbiguousRestoreException(String summary, List<String> choices) {
         super(summary + ":\n  " + String.join("\n  ", choices));
         this.summary = summary;
         this.choices = List.copyOf(choices);

@@ -1,15 +1,13 @@
 package io.garboard.backup;
 
 import com.google.protobuf.ByteString;
+import io.garboard.bolt.BoltSource;
 import io.garboard.core.backup.Restore;
 import io.garboard.core.backup.SavedState;
-import io.garboard.core.wal.BulkFile;
 import io.garboard.spi.backup.BackupStore;
 import io.garboard.spi.backup.BackupStore.StoredFile;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Collections;
@@ -34,7 +32,6 @@ final class BackupDownload implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BackupDownload.class);
 
     private static final int AHEAD = 8;
-    private static final int SHA256_BYTES = 32;
 
     /** A file on its way. */
     private record Coming(BackupFile file, Future<Fetched> state) {}
@@ -44,7 +41,7 @@ final class BackupDownload implements AutoCloseable {
     private final ChainCheck links = new ChainCheck();
 
     private final BackupStore store;
-    private final Path work;
+    private final Unpacker unpacker;
     private final Iterator<BackupFile> rest;
     private final int files;
     private final Map<String, Long> sizes;
@@ -52,10 +49,9 @@ final class BackupDownload implements AutoCloseable {
     private final ArrayDeque<Coming> ahead = new ArrayDeque<>();
     private final ExecutorService threads = Executors.newFixedThreadPool(AHEAD);
 
-    /** Begins; {@code work}: a directory for files that are being read. */
-    BackupDownload(BackupStore store, List<BackupFile> chain, Path work) throws IOException {
+    BackupDownload(BackupStore store, List<BackupFile> chain, Unpacker unpacker) throws IOException {
         this.store = store;
-        this.work = work;
+        this.unpacker = unpacker;
         this.rest = chain.iterator();
         this.files = chain.size();
         this.sizes = store.list().stream().collect(Collectors.toMap(StoredFile::name, StoredFile::sizeBytes));
@@ -107,29 +103,18 @@ final class BackupDownload implements AutoCloseable {
 
     /** Unpacks it, and opens that; the room that it takes is free again once it is closed. */
     private Fetched fetch(BackupFile file) throws IOException {
-        Path local = work.resolve(file.name());
+        BoltSource local = null;
         try {
             try (InputStream stored = store.open(file.name());
-                    InputStream in = new GZIPInputStream(stored, 1 << 16);
-                    OutputStream out = BulkFile.newOutputStream(Files.createFile(local))) {
-                in.transferTo(out);
+                    InputStream in = new GZIPInputStream(stored, 1 << 16)) {
+                local = unpacker.unpack(file.name(), in);
             }
-            ByteString sha256 = trailer(local);
-            return new Fetched(SavedState.openPart(local), sha256);
+            return new Fetched(SavedState.openPart(Path.of(file.name()), local), SavedState.trailer(local));
         } catch (IOException e) {
-            if (Files.getFileStore(work).getUsableSpace() < 1 << 20) {
-                throw new IOException("no space to unpack " + file.name() + " in " + work + ": free some and retry", e);
+            if (local != null) {
+                local.close();
             }
-            throw new UnreadableBackupException(file, e);
-        } finally {
-            Files.deleteIfExists(local);
-        }
-    }
-
-    private static ByteString trailer(Path database) throws IOException {
-        try (InputStream in = Files.newInputStream(database)) {
-            in.skipNBytes(Files.size(database) - SHA256_BYTES);
-            return ByteString.readFrom(in);
+            throw e instanceof Unpacker.NoSpaceException ? e : new UnreadableBackupException(file, e);
         }
     }
 

@@ -61,7 +61,7 @@ class Format2BackupsTest {
     private void restoreAsTheOldRelease(String name) throws Exception {
         try (BackupStore store = open(name);
                 BackupDownload download =
-                        new BackupDownload(store, newest(store).chain(), directory)) {
+                        new BackupDownload(store, newest(store).chain(), Unpacker.in(directory))) {
             new Restore(
                             download.parts(),
                             Long.MAX_VALUE,

@@ -1,13 +1,17 @@
 package io.garboard.core.backup;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import io.garboard.core.mvcc.KeyValueRow;
+import io.garboard.core.mvcc.Revision;
 import io.garboard.core.storage.Tables;
 import io.garboard.etcd.mvcc.KeyValue;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 
-/** Looks up one key in a snapshot without restoring it. */
+/** Looks up keys in a snapshot without restoring it. */
 public final class KeyHistory {
 
     private KeyHistory() {}
@@ -22,5 +26,44 @@ public final class KeyHistory {
             }
         });
         return rows;
+    }
+
+    /** Receives a row. A deletion has only its key and mod revision, as in a watch event. */
+    @FunctionalInterface
+    public interface Rows {
+        void row(KeyValue row) throws IOException;
+    }
+
+    /** Reads the rows of the wanted keys after a revision, oldest first, and returns the file's last revision. */
+    public static long scan(SavedState file, long after, Predicate<ByteString> wanted, Rows rows) throws IOException {
+        long[] last = {0};
+        file.database().read(Tables.KEY.name(), (revision, encoded) -> {
+            last[0] = Revision.mainOf(revision);
+            // The row that bumps a restored revision is empty.
+            if (last[0] <= after || !encoded.hasRemaining()) {
+                return;
+            }
+            ByteString key = KeyValueRow.keyOf(UnsafeByteOperations.unsafeWrap(encoded));
+            if (wanted.test(key)) {
+                rows.row(
+                        Revision.isTombstone(revision)
+                                ? KeyValue.newBuilder()
+                                        .setKey(ByteString.copyFrom(key.toByteArray()))
+                                        .setModRevision(last[0])
+                                        .build()
+                                : KeyValue.parseFrom(encoded));
+            }
+        });
+        return last[0];
+    }
+
+    /** The oldest revision whose state the file has in full. */
+    public static long oldestRevision(SavedState file) throws IOException {
+        long oldest = 1;
+        for (String name : List.of(Restore.SCHEDULED_COMPACTION, Restore.FINISHED_COMPACTION)) {
+            byte[] row = file.meta(name);
+            oldest = Math.max(oldest, row.length == 0 ? 0 : Revision.mainOf(row));
+        }
+        return oldest;
     }
 }

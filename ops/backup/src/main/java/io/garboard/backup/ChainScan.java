@@ -1,0 +1,61 @@
+package io.garboard.backup;
+
+import io.garboard.core.backup.SavedState;
+import io.garboard.spi.backup.BackupStore;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Reads backup files in order without restoring them. */
+public final class ChainScan {
+    private ChainScan() {}
+
+    /** Receives files, and returns whether it wants more. */
+    @FunctionalInterface
+    public interface Visitor {
+        /** Takes a file; {@code leftBytes} is the stored size of those after it. */
+        boolean visit(BackupFile file, SavedState state, long leftBytes) throws IOException;
+    }
+
+    /** For each full backup, newest first: the chain from it up to the next one, as far as the store has it. */
+    public static List<RestorePlan> spans(BackupHistory history) {
+        List<BackupFile> fulls =
+                history.files().stream().filter(BackupFile::isFull).toList();
+        List<RestorePlan> spans = new ArrayList<>();
+        for (int i = fulls.size() - 1; i >= 0; i--) {
+            BackupFile full = fulls.get(i);
+            long next = i + 1 < fulls.size() ? fulls.get(i + 1).revision() : Long.MAX_VALUE;
+            BackupHistory span = history.only(file -> file.isFull() ? file.compareTo(full) <= 0 : file.after() < next);
+            List<BackupFile> chain = span.newestChain();
+            long revision = BackupHistory.end(chain).revision();
+            spans.add(new RestorePlan(
+                    new RestoreTarget.AtRevision(revision), span, chain, revision, List.of(), List.of()));
+        }
+        return spans;
+    }
+
+    /**
+     * Reads a span. If a file is unreadable and others lead to the same revision, it starts over with those, so the
+     * visitor may see revisions twice.
+     *
+     * @return the plan that was read, with its warnings
+     */
+    public static RestorePlan read(BackupStore store, RestorePlan span, Unpacker unpacker, Visitor visitor)
+            throws IOException {
+        RestorePlan plan = span;
+        while (true) {
+            try (BackupDownload download = new BackupDownload(store, plan.chain(), unpacker)) {
+                for (BackupFile file : plan.chain()) {
+                    try (SavedState state = download.next()) {
+                        if (!visitor.visit(file, state, download.leftBytes())) {
+                            break;
+                        }
+                    }
+                }
+                return plan;
+            } catch (UnreadableBackupException e) {
+                plan = plan.avoiding(e);
+            }
+        }
+    }
+}
