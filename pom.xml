@@ -30,6 +30,7 @@
     <module>ops/kubernetes-objects</module>
     <module>ops/console</module>
     <module>ops/migration</module>
+    <module>ops/undelete</module>
     <module>testing/s3-test-server</module>
     <module>ops/backup-s3</module>
     <module>proxy</module>
@@ -392,6 +393,11 @@
       <dependency>
         <groupId>io.garboard</groupId>
         <artifactId>migration</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.garboard</groupId>
+        <artifactId>undelete</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -50,6 +50,10 @@
     </dependency>
     <dependency>
       <groupId>io.garboard</groupId>
+      <artifactId>undelete</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.garboard</groupId>
       <artifactId>backup</artifactId>
     </dependency>
     <dependency>

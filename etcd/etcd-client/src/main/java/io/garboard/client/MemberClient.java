@@ -97,6 +97,11 @@ public final class MemberClient implements AutoCloseable {
         return services;
     }
 
+    /** The same within the dial timeout of each endpoint. */
+    public UpstreamMember services() throws IOException, InterruptedException {
+        return services(config.dialTimeout().toMillis() * config.endpoints().size());
+    }
+
     /** Calls {@code service/method} with an empty request, and returns when the call has ended. */
     public void call(String method, Messages messages) throws IOException {
         call(method, Empty.getDefaultInstance(), messages);

@@ -89,7 +89,7 @@ final class KvRequests implements KvService {
         }
         boolean replicated = writes(request.getSuccessList()) || writes(request.getFailureList());
         if (!replicated || fits(request.getSerializedSize(), callback)) {
-            kv.txn(context, request, callback);
+            kv.txn(context, request, UndeleteLog.around(context, request, callback));
         }
     }
 

@@ -23,7 +23,7 @@ public final class Answers {
 
         private final EtcdError error;
 
-        RefusedException(EtcdError error, String text) {
+        public RefusedException(EtcdError error, String text) {
             super(text);
             this.error = error;
         }

@@ -43,6 +43,11 @@ public record KubernetesKey(String resource, String namespace, String name) {
                 : new KubernetesKey(text.substring(start, slash), "", text.substring(slash + 1));
     }
 
+    /** Takes the part of a key that follows the API server's {@code --etcd-prefix} and its slash. */
+    public static KubernetesKey ofPath(String path) {
+        return ofObject(path);
+    }
+
     /** What keys that begin so stand for, without a name; {@code prefix} ends with a slash, or is empty. */
     public static KubernetesKey ofDirectory(ByteString prefix) {
         KubernetesKey any = of(prefix.concat(ANY));

@@ -42,7 +42,7 @@ import picocli.CommandLine.Spec;
 final class BackupCommand {
 
     private static final String ENCRYPTED = ": it has encrypted files, so name their keyService in the configuration";
-    private static final String PLUGINS = "Directory of backup store and key service plugins.";
+    static final String PLUGINS = "Directory of backup store and key service plugins.";
 
     /** Where the store is. */
     static final class StoreFlags {
@@ -51,7 +51,7 @@ final class BackupCommand {
                 names = "--backup-config",
                 paramLabel = "FILE",
                 description =
-                        "The server's backup config, which names the store. Required, unless a restore's --config-file names it.")
+                        "The server's backup config, which names the store. The backup commands require it, unless a restore's --config-file names it.")
         private @Nullable Path config;
 
         @Spec(Spec.Target.MIXEE)
@@ -69,6 +69,14 @@ final class BackupCommand {
                 paramLabel = "ID",
                 description = "Which history, if the store has several; garboard backup list prints their timelines.")
         private @Nullable String timeline;
+
+        boolean isGiven() {
+            return config != null;
+        }
+
+        boolean choosesHistory() {
+            return cluster != null || timeline != null;
+        }
 
         List<BackupHistory> listed(Catalog all) throws IOException {
             return timeline == null
@@ -286,7 +294,7 @@ final class BackupCommand {
         }
     }
 
-    private static Instant instant(String time, Output output) {
+    static Instant instant(String time, Output output) {
         try {
             return Instant.parse(time);
         } catch (DateTimeParseException e) {

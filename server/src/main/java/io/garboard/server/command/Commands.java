@@ -49,6 +49,8 @@ public final class Commands implements Runnable {
                 .addSubcommand(ServerHelp.spec("garboard proxy"))
                 .addSubcommand(snapshotCommand())
                 .addSubcommand(new BackupCommand())
+                .addSubcommand(new HistoryCommand())
+                .addSubcommand(new UndeleteCommand())
                 .addSubcommand(new KeyringCommand())
                 .addSubcommand(new MigrateCommand())
                 .addSubcommand(new SpaceCommand())

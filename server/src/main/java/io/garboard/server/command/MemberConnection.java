@@ -8,9 +8,11 @@ import io.garboard.client.UpstreamConfig.User;
 import io.garboard.proxy.tls.ClientTlsFiles;
 import io.garboard.proxy.tls.TlsConfig;
 import java.io.Console;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -44,7 +46,7 @@ final class MemberConnection {
     private @Nullable Path cert;
 
     @Option(names = "--key", paramLabel = "FILE", description = "Private key of the client certificate, PEM.")
-    private @Nullable Path key;
+    private List<String> keys = new ArrayList<>();
 
     @Option(names = "--user", paramLabel = "NAME[:PASSWORD]", description = "User, if authentication is enabled.")
     private @Nullable String user;
@@ -105,7 +107,7 @@ final class MemberConnection {
         Tls tls = new Tls(
                 settings.path("cacert", cacert),
                 settings.path("cert", cert),
-                settings.path("key", key),
+                settings.path("key", keys.isEmpty() ? null : Path.of(keys.get(keys.size() - 1))),
                 !settings.bool("insecure-transport", insecureTransport, true),
                 settings.bool("insecure-skip-tls-verify", insecureSkipTlsVerify, false));
         Duration timeout = settings.duration("command-timeout", commandTimeout, Duration.ZERO);
@@ -117,6 +119,27 @@ final class MemberConnection {
                 settings.duration("keepalive-time", keepaliveTime, Duration.ZERO),
                 settings.duration("keepalive-timeout", keepaliveTimeout, Duration.ofSeconds(6)));
         return new MemberClient(config(urls, tls, login(settings), dial).with(keepalive), timeout);
+    }
+
+    /** Removes and returns the values of {@code --key} that are not the client certificate's key file. */
+    List<String> takeStoreKeys() {
+        boolean hasCertificate = new EtcdctlSettings(spec).text("cert", cert) != null;
+        List<String> storeKeys = new ArrayList<>(keys);
+        keys = storeKeys.stream()
+                .filter(key -> hasCertificate && new File(key).isFile())
+                .limit(1)
+                .toList();
+        keys.forEach(storeKeys::remove);
+        return storeKeys;
+    }
+
+    /** The limit for one request of a command that makes many. */
+    long requestSeconds() {
+        return Math.max(
+                1,
+                new EtcdctlSettings(spec)
+                        .duration("command-timeout", commandTimeout, Duration.ofMinutes(2))
+                        .toSeconds());
     }
 
     /** A hung endpoint must leave time for the others. */

@@ -18,6 +18,7 @@ final class Progress implements AutoCloseable {
     private long beginNanos = System.nanoTime();
     private long mostBytes;
     private long leftBytes;
+    private String stage = "working";
     private boolean shown;
 
     Progress(PrintWriter err, String what, boolean isTerminal) {
@@ -51,6 +52,21 @@ final class Progress implements AutoCloseable {
         leftBytes = bytes;
     }
 
+    /** What to show while no bytes are left. */
+    synchronized void stage(String text) {
+        stage = text;
+    }
+
+    /** Prints other output without running into the progress line. */
+    synchronized void between(Runnable printing) {
+        if (shown && isTerminal) {
+            err.print("\r\033[K");
+            err.flush();
+            shown = false;
+        }
+        printing.run();
+    }
+
     synchronized void show() {
         if (timer.isShutdown()) {
             return;
@@ -58,7 +74,7 @@ final class Progress implements AutoCloseable {
         long nanos = System.nanoTime() - beginNanos;
         String line = leftBytes > 0
                 ? text(what, leftBytes, mostBytes - leftBytes, nanos)
-                : "working, " + TimeUnit.NANOSECONDS.toSeconds(nanos) + " s elapsed ... ";
+                : stage + ", " + TimeUnit.NANOSECONDS.toSeconds(nanos) + " s elapsed ... ";
         err.print(isTerminal ? "\r" + line + "\033[K" : line.strip() + "\n");
         err.flush();
         shown = true;

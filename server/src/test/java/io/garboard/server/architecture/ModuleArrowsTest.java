@@ -41,6 +41,8 @@ class ModuleArrowsTest {
     private static final String S3 = "io.garboard.backup.s3..";
     private static final String CONSOLE = "io.garboard.console..";
     private static final String MIGRATION = "io.garboard.migration..";
+    private static final String UNDELETE = "io.garboard.undelete..";
+    private static final String KUBERNETES = "io.garboard.kubernetes..";
     private static final String CLIENT = "io.garboard.client..";
     private static final String PROXY = "io.garboard.proxy..";
     private static final String SERVER = "io.garboard.server..";
@@ -65,12 +67,23 @@ class ModuleArrowsTest {
     @ArchTest
     static final ArchRule consoleAndMigrationKnowTheCoreByItsPorts = noClasses()
             .that()
-            .resideInAnyPackage(CONSOLE, MIGRATION)
+            .resideInAnyPackage(CONSOLE, MIGRATION, UNDELETE)
             .should()
             .dependOnClassesThat(resideInAnyPackage(SPI, BACKENDS, ENCRYPTION, BACKUP, PROXY, SERVER)
                     .or(resideInAPackage(CORE)
                             .and(resideOutsideOfPackages("io.garboard.core.service..", "io.garboard.core.error.."))
                             .and(not(belongToAnyOf(AnswerBuffer.class)))));
+
+    @ArchTest
+    static final ArchRule theDecoderKnowsNothingOfGarboard = noClasses()
+            .that()
+            .resideInAPackage(KUBERNETES)
+            .should()
+            .dependOnClassesThat(resideInAPackage("io.garboard..").and(resideOutsideOfPackages(KUBERNETES)));
+
+    @ArchTest
+    static final ArchRule undeleteHasNoCycles =
+            slices().matching("io.garboard.undelete.(*)..").should().beFreeOfCycles();
 
     @ArchTest
     static final ArchRule theClientKnowsTheCoreByItsPorts = noClasses()
@@ -247,7 +260,7 @@ class ModuleArrowsTest {
             .resideInAPackage(PROXY)
             .should()
             .dependOnClassesThat()
-            .resideInAnyPackage(CONSOLE, MIGRATION, BACKUP);
+            .resideInAnyPackage(CONSOLE, MIGRATION, UNDELETE, BACKUP);
 
     @ArchTest
     static final ArchRule aCallDoesNotKnowHowItIsFramed = noClasses()

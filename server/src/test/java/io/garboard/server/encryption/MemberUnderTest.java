@@ -50,7 +50,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** A member over a real log and a real engine, with encryption around it as the server has it. Closed and opened again. */
-final class MemberUnderTest implements AutoCloseable {
+public final class MemberUnderTest implements AutoCloseable {
 
     private static final List<String> PEER_URLS = List.of("http://localhost:2380");
     private static final long ID = ClusterIdentity.memberId(PEER_URLS, "etcd-cluster");
@@ -59,7 +59,7 @@ final class MemberUnderTest implements AutoCloseable {
     private final MemberEncryption encryption;
     private final @Nullable KeyringUnwrapper unwrapper;
     private final Set<String> prefixes;
-    final Member member;
+    public final Member member;
 
     private MemberUnderTest(
             RaftMember inner,
@@ -73,13 +73,13 @@ final class MemberUnderTest implements AutoCloseable {
         this.member = encryption.decorate(inner);
     }
 
-    static MemberUnderTest plain(Path directory) throws Exception {
+    public static MemberUnderTest plain(Path directory) throws Exception {
         RaftMember inner = inner(directory);
         return new MemberUnderTest(inner, MemberEncryption.notConfigured(inner.encryption()), null, Set.of());
     }
 
     /** With a key file in the directory, made if it is not there. */
-    static MemberUnderTest encrypted(Path directory, String... prefixes) throws Exception {
+    public static MemberUnderTest encrypted(Path directory, String... prefixes) throws Exception {
         return encrypted(directory, settings(prefixes));
     }
 

@@ -1,0 +1,156 @@
+package io.garboard.undelete.cluster;
+
+import com.google.common.util.concurrent.Uninterruptibles;
+import com.google.protobuf.ByteString;
+import io.garboard.core.error.EtcdError;
+import io.garboard.core.error.EtcdError.GrpcCode;
+import io.garboard.core.service.Answers;
+import io.garboard.core.service.Answers.RefusedException;
+import io.garboard.core.service.Member;
+import io.garboard.core.service.RequestContext;
+import io.garboard.core.service.ResponseCallback;
+import io.garboard.etcd.mvcc.KeyValue;
+import io.garboard.etcd.rpc.LeaseTimeToLiveRequest;
+import io.garboard.etcd.rpc.RangeRequest;
+import io.garboard.etcd.rpc.ResponseHeader;
+import io.garboard.etcd.rpc.StatusRequest;
+import io.garboard.etcd.rpc.TxnRequest;
+import io.garboard.etcd.wire.RangeResponse;
+import io.garboard.etcd.wire.TxnResponse;
+import java.io.IOException;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** Blocking requests to the cluster, retried across leader changes. Confined to one thread. */
+public final class LiveCluster {
+    /** Values can have 1.5 MiB each, and a command may have a heap of 56 MiB. */
+    private static final int PAGE_KEYS = 16;
+
+    private static final int ATTEMPTS = 20;
+    private static final long PAUSE_MILLIS = 500;
+
+    private final Member member;
+    private final long timeoutSeconds;
+
+    /** Receives keys, and returns whether it wants more. */
+    public interface Visitor {
+        boolean visit(KeyValue row) throws IOException;
+    }
+
+    private interface Method<Q, T> {
+        void call(RequestContext context, Q request, ResponseCallback<T> callback);
+    }
+
+    public LiveCluster(Member member, long timeoutSeconds) {
+        this.member = member;
+        this.timeoutSeconds = timeoutSeconds;
+    }
+
+    public static boolean is(EtcdError error, IOException e) {
+        return e instanceof RefusedException refused && refused.error() == error;
+    }
+
+    public @Nullable KeyValue get(ByteString key) throws IOException {
+        return first(KeyRange.single(key).request(0));
+    }
+
+    /** The first key of a range at a revision, or now with 0. */
+    public @Nullable ByteString firstKey(KeyRange range, long revision) throws IOException {
+        KeyValue row = first(range.request(revision).setLimit(1).setKeysOnly(true));
+        return row == null ? null : row.getKey();
+    }
+
+    private RangeResponse range(RangeRequest.Builder request) throws IOException {
+        return ask(member.kv()::range, request.build());
+    }
+
+    private @Nullable KeyValue first(RangeRequest.Builder request) throws IOException {
+        RangeResponse response = range(request);
+        return response.getKvsCount() == 0 ? null : KeyValue.parseFrom(response.getKvs(0));
+    }
+
+    /** Reads a range in pages; with revision 0, each page as it is at that moment. */
+    public void forEach(KeyRange range, long revision, Visitor visitor) throws IOException {
+        KeyRange rest = range;
+        RangeResponse page;
+        do {
+            page = range(rest.request(revision).setLimit(PAGE_KEYS));
+            for (ByteString encoded : page.getKvsList()) {
+                KeyValue row = KeyValue.parseFrom(encoded);
+                if (!visitor.visit(row)) {
+                    return;
+                }
+                rest = range.after(KeyRange.single(row.getKey()));
+            }
+        } while (page.getMore());
+    }
+
+    /** The current header, by a read of any key that the user may read. */
+    public ResponseHeader header(ByteString key) throws IOException {
+        return range(KeyRange.single(key).request(0).setCountOnly(true)).getHeader();
+    }
+
+    /** The oldest revision that is not compacted, by binary search up to {@code newest}. */
+    public long oldestRevision(ByteString key, long newest) throws IOException {
+        long compacted = 0;
+        long readable = newest;
+        while (readable - compacted > 1) {
+            long middle = (compacted + readable) >>> 1;
+            try {
+                var unused = firstKey(KeyRange.single(key), middle);
+                readable = middle;
+            } catch (IOException e) {
+                if (!is(EtcdError.COMPACTED, e)) {
+                    throw e;
+                }
+                compacted = middle;
+            }
+        }
+        return readable;
+    }
+
+    /** Replays the events of the revisions after {@code after}, up to {@code last}, while the visitor wants more. */
+    public void replay(KeyRange range, long after, long last, Visitor visitor) throws IOException {
+        // etcd reports no progress for a watch that starts in the future.
+        if (after < last) {
+            new Replay(member.watch(), timeoutSeconds).run(range, after, last, visitor);
+        }
+    }
+
+    /** The version of etcd's API; empty if the user may not ask. */
+    public String version() throws IOException {
+        try {
+            return ask(member.maintenance()::status, StatusRequest.getDefaultInstance())
+                    .getVersion();
+        } catch (RefusedException e) {
+            return "";
+        }
+    }
+
+    public boolean hasLease(long id) throws IOException {
+        return ask(
+                                member.lease()::timeToLive,
+                                LeaseTimeToLiveRequest.newBuilder().setID(id).build())
+                        .getTTL()
+                > 0;
+    }
+
+    /** Only for transactions that are guarded against being applied twice. */
+    public TxnResponse txn(TxnRequest request) throws IOException {
+        return ask(member.kv()::txn, request);
+    }
+
+    private <Q, T> T ask(Method<Q, T> method, Q request) throws IOException {
+        for (int attempt = 1; ; attempt++) {
+            try {
+                return Answers.await(
+                        timeoutSeconds, callback -> method.call(RequestContext.INTERNAL, request, callback));
+            } catch (RefusedException e) {
+                if (e.error().code() != GrpcCode.UNAVAILABLE || attempt == ATTEMPTS) {
+                    throw e;
+                }
+                Uninterruptibles.sleepUninterruptibly(PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+            }
+        }
+    }
+}

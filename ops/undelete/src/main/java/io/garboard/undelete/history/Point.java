@@ -1,0 +1,18 @@
+package io.garboard.undelete.history;
+
+import java.time.Instant;
+
+/** The moment whose state is restored. */
+public sealed interface Point {
+    /**
+     * Just before the selection's most recent deletion began.
+     *
+     * @param since how far back backups are searched
+     */
+    record BeforeDeletion(Instant since) implements Point {}
+
+    record AtRevision(long revision) implements Point {}
+
+    /** The last revision that is known to be from this time or earlier. */
+    record AtTime(Instant time) implements Point {}
+}

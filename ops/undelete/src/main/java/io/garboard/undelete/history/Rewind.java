@@ -1,0 +1,190 @@
+package io.garboard.undelete.history;
+
+import com.google.protobuf.ByteString;
+import io.garboard.kubernetes.KubernetesObject;
+import io.garboard.undelete.cluster.KeyRange;
+import io.garboard.undelete.names.Selection;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the state at a {@link Point} in one pass over a segment. It keeps the current state, and what each key was at the
+ * best revision found so far.
+ */
+final class Rewind implements Segment.Listener {
+    private static final PastState.Key ABSENT = new PastState.Key(null, false, false);
+
+    private final Selection selection;
+    private final Point point;
+    private final long lastNeeded;
+    private final Spool spool;
+
+    private final Map<ByteString, PastState.Key> current = new HashMap<>();
+    private Map<ByteString, PastState.Key> beforeRevision = new HashMap<>();
+    private Map<ByteString, PastState.Key> atCut = new HashMap<>();
+    private @Nullable Set<ByteString> anchorsAtStart;
+
+    private long start;
+    private long revision;
+    private @Nullable Instant time;
+    private long cut;
+    private @Nullable Instant cutTime;
+    private boolean cutIsLate;
+    private long end = Long.MAX_VALUE;
+    private boolean done;
+
+    /** Reads no further than the revision {@code lastNeeded}. */
+    Rewind(Selection selection, Point point, long lastNeeded, Spool spool) {
+        this.selection = selection;
+        this.point = point;
+        this.lastNeeded = lastNeeded;
+        this.spool = spool;
+    }
+
+    @Override
+    public void start(long first) {
+        start = first;
+        done = first > lastNeeded;
+    }
+
+    @Override
+    public void row(Row row) throws IOException {
+        done |= row.revision() > lastNeeded;
+        if (done) {
+            return;
+        }
+        if (row.revision() != revision) {
+            revision = row.revision();
+            beforeRevision = new HashMap<>();
+        }
+        if (revision > start) {
+            var unused = anchorsAtStart();
+        }
+        ByteString key = ByteString.copyFrom(row.key().asReadOnlyByteBuffer()); // The row may alias a large response.
+        PastState.Key old = current.getOrDefault(key, ABSENT);
+        PastState.Key next = row.isDeletion() ? ABSENT : next(old, row);
+        beforeRevision.putIfAbsent(key, old);
+        if (cut > 0) {
+            atCut.putIfAbsent(key, old);
+            atCut.remove(key, next); // Short-lived keys must not add up.
+        }
+        set(current, key, next);
+        if (point instanceof Point.BeforeDeletion
+                && revision > start
+                && cut < revision - 1
+                && selection.isAnchor(key)
+                && isIntact(old)
+                && !isIntact(next)) {
+            cutAt(revision - 1, new HashMap<>(beforeRevision));
+            cutIsLate = selection.withContents() && !old.decoded();
+        }
+        spool.checkRoomFor(Math.max(current.size(), atCut.size()));
+    }
+
+    private PastState.Key next(PastState.Key old, Row row) throws IOException {
+        KubernetesObject object = KubernetesObject.headOf(row.kv().getValue());
+        return object.isTerminating()
+                ? new PastState.Key(old.version(), true, true)
+                : new PastState.Key(spool.add(row), false, object.isObject());
+    }
+
+    private static boolean isIntact(PastState.Key key) {
+        return key.version() != null && !key.terminating();
+    }
+
+    private static void set(Map<ByteString, PastState.Key> state, ByteString key, PastState.Key value) {
+        if (value.equals(ABSENT)) {
+            state.remove(key);
+        } else {
+            state.put(key, value);
+        }
+    }
+
+    private void cutAt(long at, Map<ByteString, PastState.Key> changedSince) {
+        cut = at;
+        cutTime = time;
+        atCut = changedSince;
+    }
+
+    @Override
+    public void time(long at, Instant now) {
+        done |= at > lastNeeded || (point instanceof Point.AtTime wanted && at >= start && now.isAfter(wanted.time()));
+        if (done) {
+            return;
+        }
+        time = now;
+        if (point instanceof Point.AtTime && at >= start) {
+            cutAt(at, new HashMap<>());
+        }
+    }
+
+    @Override
+    public void end(long last) {
+        end = last;
+    }
+
+    @Override
+    public boolean isDone() {
+        return done;
+    }
+
+    long firstRevision() {
+        return start;
+    }
+
+    /** {@link Long#MAX_VALUE} if the segment goes further than was needed. */
+    long lastRevision() {
+        return end;
+    }
+
+    /** Whether the deletion of a namespace or definition was seen only when its contents were gone. */
+    boolean isCutLate() {
+        return cutIsLate;
+    }
+
+    /** The intact anchors in the initial state. */
+    Set<ByteString> anchorsAtStart() {
+        if (anchorsAtStart == null) {
+            anchorsAtStart = anchors();
+        }
+        return anchorsAtStart;
+    }
+
+    /** The intact anchors in the state that was reached. */
+    Set<ByteString> anchors() {
+        return current.entrySet().stream()
+                .filter(entry -> selection.isAnchor(entry.getKey()) && isIntact(entry.getValue()))
+                .map(Map.Entry::getKey)
+                .collect(Collectors.toSet());
+    }
+
+    /** The state at the point; null if the segment does not have it. */
+    @Nullable
+    PastState found(Segment segment) {
+        if (point instanceof Point.AtRevision wanted) {
+            return start <= wanted.revision() && wanted.revision() <= end
+                    ? state(wanted.revision(), time, Map.of(), segment, "")
+                    : null;
+        }
+        return cut == 0 ? null : state(cut, cutTime, atCut, segment, "");
+    }
+
+    PastState last(Segment segment, String warning) {
+        return state(end, time, Map.of(), segment, warning);
+    }
+
+    private PastState state(
+            long at, @Nullable Instant when, Map<ByteString, PastState.Key> undo, Segment segment, String warning) {
+        NavigableMap<ByteString, PastState.Key> keys = new TreeMap<>(KeyRange.ORDER);
+        keys.putAll(current);
+        undo.forEach((key, value) -> set(keys, key, value));
+        return new PastState(at, when, segment.name(), warning, keys);
+    }
+}

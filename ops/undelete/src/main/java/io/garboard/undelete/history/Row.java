@@ -1,0 +1,31 @@
+package io.garboard.undelete.history;
+
+import com.google.protobuf.ByteString;
+import io.garboard.etcd.mvcc.KeyValue;
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One version of a key, or its deletion.
+ *
+ * @param unreadable why the value could not be decrypted; empty if it could
+ * @param savedAt the time of the change file that has it; null for other sources
+ */
+public record Row(KeyValue kv, String unreadable, @Nullable Instant savedAt) {
+
+    public static Row of(KeyValue kv) {
+        return new Row(kv, "", null);
+    }
+
+    public ByteString key() {
+        return kv.getKey();
+    }
+
+    public long revision() {
+        return kv.getModRevision();
+    }
+
+    public boolean isDeletion() {
+        return kv.getCreateRevision() == 0;
+    }
+}

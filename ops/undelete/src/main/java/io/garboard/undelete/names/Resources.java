@@ -1,0 +1,119 @@
+package io.garboard.undelete.names;
+
+import com.google.common.base.Splitter;
+import com.google.protobuf.ByteString;
+import io.garboard.core.error.EtcdError;
+import io.garboard.kubernetes.KubernetesObject;
+import io.garboard.undelete.cluster.KeyRange;
+import io.garboard.undelete.cluster.LiveCluster;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** Finds resources among the built-in ones and the live cluster's definitions. Confined to one thread. */
+public final class Resources {
+    private final Registry registry;
+    private final LiveCluster cluster;
+    private @Nullable List<Resource> custom;
+
+    public Resources(Registry registry, LiveCluster cluster) {
+        this.registry = registry;
+        this.cluster = cluster;
+    }
+
+    /**
+     * Selects objects as kubectl names them.
+     *
+     * @param object {@code RESOURCE}, {@code RESOURCE/NAME} or {@code RESOURCE/NAMESPACE/NAME}
+     * @param namespace empty if none was given
+     */
+    public Selection select(String object, String namespace) throws IOException {
+        List<String> parts = Splitter.on('/').splitToList(object);
+        if (parts.size() > 3 || parts.contains("")) {
+            throw new IOException(
+                    "'" + object + "' is not RESOURCE/NAMESPACE/NAME or RESOURCE/NAME. For a key, use --key");
+        }
+        if (parts.size() == 3 && !namespace.isEmpty() && !namespace.equals(parts.get(1))) {
+            throw new IOException(object + " is not in --namespace " + namespace + ": give the namespace once");
+        }
+        String within = parts.size() == 3 ? parts.get(1) : namespace;
+        Resource resource = named(parts.get(0).toLowerCase(Locale.ROOT), !within.isEmpty());
+        if (parts.size() == 3 && !resource.namespaced()) {
+            throw new IOException(resource.plural() + " are cluster-scoped: give " + parts.get(0) + "/NAME");
+        }
+        if (parts.size() == 2 && resource.namespaced() && within.isEmpty()) {
+            throw new IOException(
+                    resource.plural() + " are namespaced: give " + parts.get(0) + "/NAMESPACE/NAME, or --namespace");
+        }
+        String directory =
+                resource.namespaced() && !within.isEmpty() ? resource.directory() + "/" + within : resource.directory();
+        return parts.size() == 1
+                ? Selection.ofRange(registry, registry.directory(directory))
+                : Selection.ofKey(registry, registry.key(directory, parts.get(parts.size() - 1)));
+    }
+
+    private Resource named(String name, boolean hasNamespace) throws IOException {
+        List<Resource> found = find(resource -> resource.isCalled(name));
+        if (found.stream().map(Resource::directory).distinct().count() > 1) {
+            throw new IOException("'" + name + "' is ambiguous: use one of "
+                    + found.stream()
+                            .map(resource -> resource.plural() + "." + resource.group())
+                            .toList());
+        }
+        if (!found.isEmpty()) {
+            return found.get(0);
+        }
+        // Its definition may have been deleted, or it is from a newer Kubernetes.
+        int dot = name.indexOf('.');
+        String plural = dot < 0 ? name : name.substring(0, dot);
+        String group = dot < 0 ? "" : name.substring(dot + 1);
+        if (group.contains(".")) {
+            return new Resource(plural, group, "", hasNamespace, group + "/" + plural, List.of());
+        }
+        if (cluster.firstKey(registry.directory(plural), 0) != null) {
+            return new Resource(plural, group, "", hasNamespace, plural, List.of());
+        }
+        throw new IOException("unknown resource '" + name + "' below " + KeyText.of(registry.key())
+                + ": check --etcd-prefix, or give PLURAL.GROUP if its definition was deleted");
+    }
+
+    /** The key of an owner reference's object; null if its kind is unknown. */
+    public @Nullable ByteString ownerKey(KubernetesObject reference, String namespace) throws IOException {
+        String group = reference.text("apiVersion").replaceFirst("/?[^/]*$", "");
+        return find(resource ->
+                        resource.group().equals(group) && resource.kind().equals(reference.text("kind")))
+                .stream()
+                .findFirst()
+                .map(resource -> resource.namespaced()
+                        ? registry.key(resource.directory(), namespace, reference.text("name"))
+                        : registry.key(resource.directory(), reference.text("name")))
+                .orElse(null);
+    }
+
+    /** As in kubectl, a built-in resource hides a custom one. */
+    private List<Resource> find(Predicate<Resource> wanted) throws IOException {
+        List<Resource> builtIn = Resource.BUILT_IN.stream().filter(wanted).toList();
+        return builtIn.isEmpty() ? custom().stream().filter(wanted).toList() : builtIn;
+    }
+
+    private List<Resource> custom() throws IOException {
+        if (custom == null) {
+            List<Resource> found = new ArrayList<>();
+            try {
+                cluster.forEach(
+                        KeyRange.prefix(registry.definitionKey("")),
+                        0,
+                        row -> found.add(Resource.definedBy(KubernetesObject.of(row.getValue()))));
+            } catch (IOException e) {
+                if (!LiveCluster.is(EtcdError.PERMISSION_DENIED, e)) {
+                    throw e;
+                }
+            }
+            custom = found;
+        }
+        return custom;
+    }
+}

@@ -1,0 +1,86 @@
+package io.garboard.undelete.names;
+
+import com.google.protobuf.ByteString;
+import io.garboard.core.service.KubernetesKey;
+import io.garboard.undelete.cluster.KeyRange;
+import io.garboard.undelete.cluster.LiveCluster;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The keys that a command works on.
+ *
+ * @param range contains all of them
+ * @param anchor the key whose deletion is undone; null if that of any key counts
+ * @param withContents whether the anchor is a namespace or a definition, and what is deleted with it is selected too
+ */
+public record Selection(
+        Registry registry, KeyRange range, @Nullable ByteString anchor, boolean withContents) {
+
+    public static Selection ofRange(Registry registry, KeyRange range) {
+        return new Selection(registry, range, null, false);
+    }
+
+    public static Selection ofKey(Registry registry, ByteString key) {
+        return new Selection(registry, KeyRange.single(key), key, false);
+    }
+
+    public static Selection ofNamespace(Registry registry, String name) {
+        return ofKey(registry, registry.key("namespaces", name)).includingContents();
+    }
+
+    /** Adds the objects of a namespace or a definition. Any other selection stays as it is. */
+    public Selection includingContents() {
+        String resource = anchor == null ? "" : registry.parse(anchor).resource();
+        return resource.equals("namespaces") || resource.equals(Resource.DEFINITIONS)
+                ? new Selection(registry, registry.directory(), anchor, true)
+                : this;
+    }
+
+    public String name() {
+        return registry.name(anchor == null ? range.start() : anchor);
+    }
+
+    /** A key that whoever may use this selection may read. */
+    public ByteString someKey() {
+        return anchor == null ? range.start() : anchor;
+    }
+
+    public boolean isAnchor(ByteString key) {
+        return anchor == null || anchor.equals(key);
+    }
+
+    public Predicate<ByteString> matcher() {
+        if (anchor == null || !withContents) {
+            return range::contains;
+        }
+        KubernetesKey container = registry.parse(anchor);
+        Function<KubernetesKey, String> part =
+                container.resource().equals("namespaces") ? KubernetesKey::namespace : KubernetesKey::resource;
+        return key -> key.equals(anchor) || part.apply(registry.parse(key)).equals(container.name());
+    }
+
+    /** The smallest ranges that hold the selected keys at a revision. Finds the resources with one request each. */
+    public List<KeyRange> rangesAt(LiveCluster cluster, long revision) throws IOException {
+        if (anchor == null || !withContents) {
+            return List.of(range);
+        }
+        KubernetesKey container = registry.parse(anchor);
+        List<KeyRange> ranges = new ArrayList<>(List.of(KeyRange.single(anchor)));
+        for (ByteString key = cluster.firstKey(range, revision); key != null; ) {
+            String directory = registry.directoryOf(key);
+            KeyRange seen = directory == null ? KeyRange.single(key) : registry.directory(directory);
+            if (directory != null && container.resource().equals("namespaces")) {
+                ranges.add(registry.directory(directory, container.name()));
+            } else if (registry.parse(key).resource().equals(container.name())) {
+                ranges.add(seen);
+            }
+            key = cluster.firstKey(range.after(seen), revision);
+        }
+        return ranges;
+    }
+}

@@ -1,0 +1,128 @@
+package io.garboard.undelete.plan;
+
+import com.google.protobuf.ByteString;
+import io.garboard.core.service.UndeleteMark;
+import io.garboard.etcd.mvcc.KeyValue;
+import io.garboard.etcd.rpc.PutRequest;
+import io.garboard.etcd.rpc.TxnRequest;
+import io.garboard.etcd.txn.Txns;
+import io.garboard.undelete.cluster.LiveCluster;
+import io.garboard.undelete.history.Spool;
+import io.garboard.undelete.names.Registry;
+import io.garboard.undelete.plan.Step.Action;
+import java.io.IOException;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.IntConsumer;
+
+/** Carries out a plan. Each key is guarded by its revision in the plan, so no concurrent write is overwritten. */
+public final class PlanWriter {
+    private final LiveCluster cluster;
+    private final Registry registry;
+    private final Spool spool;
+    private final long pastRevision;
+    private final Runnable pause;
+
+    private final Map<ByteString, Step> results = new LinkedHashMap<>();
+
+    /** Keys that the plan wanted to write, and that hold something else. */
+    private final Set<ByteString> lost = new HashSet<>();
+
+    /** {@code pause} gives the garbage collector time to see what was written. */
+    public PlanWriter(LiveCluster cluster, Registry registry, Spool spool, long pastRevision, Runnable pause) {
+        this.cluster = cluster;
+        this.registry = registry;
+        this.spool = spool;
+        this.pastRevision = pastRevision;
+        this.pause = pause;
+    }
+
+    /** Returns the plan's steps as they turned out, and reports how many writes are done. */
+    public List<Step> write(List<Step> plan, IntConsumer progress) throws IOException {
+        int wave = 0;
+        for (WriteOrder.Batch batch : WriteOrder.of(registry, plan)) {
+            if (batch.wave() != wave) {
+                wave = batch.wave();
+                pause.run();
+            }
+            if (batch.steps().size() > 1
+                    && batch.steps().stream().noneMatch(this::lostOwners)
+                    && tryWrite(batch.steps())) {
+                batch.steps().forEach(step -> results.put(step.key(), step));
+            } else {
+                for (Step step : batch.steps()) {
+                    results.put(step.key(), writeAlone(step));
+                }
+            }
+            progress.accept(results.size());
+        }
+        return plan.stream().map(step -> results.getOrDefault(step.key(), step)).toList();
+    }
+
+    private boolean lostOwners(Step step) {
+        List<ByteString> owners = step.requireWrite().owners();
+        return !owners.isEmpty() && lost.containsAll(owners);
+    }
+
+    private Step writeAlone(Step step) throws IOException {
+        if (lostOwners(step)) {
+            return lose(step, Action.SKIP, "its owner was not restored");
+        }
+        if (tryWrite(List.of(step))) {
+            return step;
+        }
+        KeyValue live = cluster.get(step.key());
+        // An attempt whose response was lost may have been applied.
+        if (live != null
+                && live.getValue().equals(spool.value(step.requireWrite().version()))) {
+            return step;
+        }
+        if ((live == null ? 0 : live.getModRevision()) == step.requireWrite().liveRevision()) {
+            return lose(step, Action.BLOCKED, "its namespace, definition or owner is gone: run the command again");
+        }
+        return step.action() == Action.CREATE
+                ? lose(step, Action.KEEP, "it was created meanwhile")
+                : lose(step, Action.BLOCKED, "it has changed since the plan was made: run the command again");
+    }
+
+    private Step lose(Step step, Action action, String note) {
+        lost.add(step.key());
+        return Step.of(step.key(), action, note);
+    }
+
+    private boolean tryWrite(List<Step> steps) throws IOException {
+        TxnRequest.Builder txn =
+                TxnRequest.newBuilder().addCompare(UndeleteMark.of(steps.get(0).key(), pastRevision));
+        Set<ByteString> required = new LinkedHashSet<>();
+        for (Step step : steps) {
+            Step.Write write = step.requireWrite();
+            required.addAll(write.containers());
+            // One owner is enough for the garbage collector.
+            write.owners().stream()
+                    .filter(owner -> !lost.contains(owner))
+                    .findFirst()
+                    .ifPresent(required::add);
+            txn.addCompare(Txns.unchanged(step.key(), write.liveRevision()));
+            txn.addSuccess(Txns.put(PutRequest.newBuilder()
+                    .setKey(step.key())
+                    .setValue(spool.value(write.version()))
+                    .setLease(write.version().lease())
+                    .build()));
+        }
+        steps.forEach(step -> required.remove(step.key()));
+        required.forEach(key -> txn.addCompare(Txns.exists(key)));
+        try {
+            return cluster.txn(txn.build()).getSucceeded();
+        } catch (IOException e) {
+            throw new IOException(
+                    "cannot write " + registry.name(steps.get(0).key()) + ": " + e.getMessage() + ". " + results.size()
+                            + " keys are done; to write the rest, run the command again with --to-revision "
+                            + pastRevision,
+                    e);
+        }
+    }
+}

@@ -1,0 +1,153 @@
+package io.garboard.undelete.plan;
+
+import com.google.protobuf.ByteString;
+import io.garboard.core.service.KubernetesKey;
+import io.garboard.undelete.names.Registry;
+import io.garboard.undelete.names.Resource;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Orders the writes, since controllers react to each one. Definitions, namespaces and owners come before what depends on
+ * them, and data before workloads.
+ */
+final class WriteOrder {
+    /** Controllers make these as soon as a namespace appears. */
+    private static final Set<String> NAMESPACE_DEFAULTS =
+            Set.of("serviceaccounts/default", "configmaps/kube-root-ca.crt");
+
+    private static final Set<String> WORKLOADS = Set.of(
+            "cronjobs",
+            "daemonsets",
+            "deployments",
+            "jobs",
+            "pods",
+            "replicasets",
+            "replicationcontrollers",
+            "statefulsets");
+
+    /** Well within etcd's default limits for a transaction. */
+    private static final int BATCH_KEYS = 8;
+
+    private static final int BATCH_BYTES = 1 << 20;
+
+    private final Registry registry;
+    private final Map<ByteString, Step> pending = new LinkedHashMap<>();
+    private final Map<ByteString, List<Step>> followers = new HashMap<>();
+    private final List<Batch> batches = new ArrayList<>();
+
+    /**
+     * Keys for one transaction: an object, and dependents that its controller would otherwise make first, with new UIDs.
+     * Watchers resume by revision, so each resource has at most one.
+     *
+     * @param wave the garbage collector must have seen one wave before the next is written
+     */
+    record Batch(int wave, List<Step> steps) {}
+
+    private WriteOrder(Registry registry) {
+        this.registry = registry;
+    }
+
+    static List<Batch> of(Registry registry, List<Step> steps) {
+        return new WriteOrder(registry).order(steps);
+    }
+
+    private List<Batch> order(List<Step> steps) {
+        steps.stream()
+                .filter(step -> step.write() != null)
+                .sorted(Comparator.comparingInt(this::phase).thenComparingLong(WriteOrder::age))
+                .forEachOrdered(step -> pending.put(step.key(), step));
+        for (Step step : pending.values()) {
+            KubernetesKey name = registry.parse(step.key());
+            Step.Write write = step.requireWrite();
+            for (ByteString leader : NAMESPACE_DEFAULTS.contains(name.resource() + "/" + name.name())
+                    ? write.containers()
+                    : write.owners()) {
+                followers.computeIfAbsent(leader, key -> new ArrayList<>()).add(step);
+            }
+        }
+        // The collector remembers deleted UIDs. If it met a grandchild first, it would look the parent up, find that
+        // the
+        // parent's owner "does not exist", and delete the parent.
+        for (int wave = 0; !pending.isEmpty(); wave++) {
+            Set<ByteString> owned = new HashSet<>();
+            int before = pending.size();
+            for (Step step : List.copyOf(pending.values())) {
+                if (isReady(step, owned)) {
+                    addFamily(step, wave, owned);
+                }
+            }
+            if (pending.size() == before) {
+                addFamily(pending.values().iterator().next(), wave, owned);
+            }
+        }
+        return batches;
+    }
+
+    private int phase(Step step) {
+        String resource = registry.parse(step.key()).resource();
+        int first =
+                List.of(Resource.DEFINITIONS, "namespaces", "serviceaccounts").indexOf(resource);
+        if (first >= 0) {
+            return first;
+        }
+        return WORKLOADS.contains(resource)
+                        || Registry.isCustom(resource)
+                        || !step.requireWrite().decoded()
+                ? 4
+                : 3;
+    }
+
+    /** The unknown owners of an encrypted object were created before its last change. */
+    private static long age(Step step) {
+        Step.Write write = step.requireWrite();
+        return write.decoded()
+                ? write.version().createRevision()
+                : write.version().revision();
+    }
+
+    /** @param owned the objects of this wave that have owners */
+    private boolean isReady(Step step, Set<ByteString> owned) {
+        Step.Write write = step.requireWrite();
+        return pending.containsKey(step.key())
+                && write.containers().stream().noneMatch(pending::containsKey)
+                && write.owners().stream().noneMatch(owner -> pending.containsKey(owner) || owned.contains(owner));
+    }
+
+    private void addFamily(Step head, int wave, Set<ByteString> owned) {
+        take(head, owned);
+        List<Step> together = new ArrayList<>(List.of(head));
+        batches.add(new Batch(wave, together));
+        Set<String> resources = new HashSet<>(Set.of(registry.parse(head.key()).resource()));
+        long bytes = head.requireWrite().version().length();
+        List<Step> dependents = new ArrayList<>(followers.getOrDefault(head.key(), List.of()));
+        dependents.sort(Comparator.comparingLong(step -> -step.requireWrite().rank()));
+        for (Step step : dependents) {
+            if (isReady(step, owned)) {
+                take(step, owned);
+                int length = step.requireWrite().version().length();
+                if (together.size() < BATCH_KEYS
+                        && bytes + length < BATCH_BYTES
+                        && resources.add(registry.parse(step.key()).resource())) {
+                    together.add(step);
+                    bytes += length;
+                } else {
+                    batches.add(new Batch(wave, List.of(step)));
+                }
+            }
+        }
+    }
+
+    private void take(Step step, Set<ByteString> owned) {
+        pending.remove(step.key());
+        if (!step.requireWrite().owners().isEmpty()) {
+            owned.add(step.key());
+        }
+    }
+}

@@ -1,0 +1,74 @@
+package io.garboard.server.command;
+
+import io.garboard.undelete.cluster.KeyRange;
+import io.garboard.undelete.cluster.LiveCluster;
+import io.garboard.undelete.names.KeyText;
+import io.garboard.undelete.names.Registry;
+import io.garboard.undelete.names.Resources;
+import io.garboard.undelete.names.Selection;
+import java.io.IOException;
+import java.util.List;
+import java.util.Objects;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The objects or keys that {@code history} and {@code undelete} work on. */
+final class ObjectFlags {
+    static final String KEY_HELP =
+            "%n--key KEY selects one key, with \\xNN for any byte. If a client certificate is used, the first --key that names"
+                    + " a file is its private key.";
+
+    private static final Pattern NAMESPACE = Pattern.compile("[a-z0-9]([-a-z0-9]*[a-z0-9])?");
+
+    @Parameters(
+            arity = "0..1",
+            paramLabel = "OBJECT",
+            description = "RESOURCE/NAMESPACE/NAME, RESOURCE/NAME or RESOURCE, with kubectl's resource names.")
+    private @Nullable String object;
+
+    @Option(
+            names = {"-n", "--namespace"},
+            paramLabel = "NAME",
+            description = "The object's namespace. Alone: the namespace and everything in it.")
+    private @Nullable String namespace;
+
+    @Option(names = "--prefix", paramLabel = "PREFIX", description = "All keys with this prefix.")
+    private @Nullable String prefix;
+
+    @Option(
+            names = "--etcd-prefix",
+            paramLabel = "PREFIX",
+            description = "kube-apiserver's --etcd-prefix. Default: /registry.")
+    private String etcdPrefix = "/registry";
+
+    /** Needs the cluster only for the names of custom resources. */
+    interface Selector {
+        Selection select(LiveCluster cluster) throws IOException;
+    }
+
+    /** Checks the flags before anything is connected. */
+    Selector selector(List<String> keys, Output output) {
+        int given = keys.size() + (prefix == null ? 0 : 1) + (object == null && namespace == null ? 0 : 1);
+        if (given != 1 || keys.contains("")) {
+            throw output.misuse("give one of: an object, --namespace, --key or --prefix"
+                    + (keys.isEmpty() ? "" : ". A --key that is not a file does not count as the certificate's key"));
+        }
+        if (namespace != null && !NAMESPACE.matcher(namespace).matches()) {
+            throw output.misuse("--namespace: '" + namespace + "' (expected: lower-case letters, digits and '-')");
+        }
+        Registry registry = new Registry(etcdPrefix);
+        String within = Objects.requireNonNullElse(namespace, "");
+        String name = object;
+        if (name != null) {
+            return cluster -> new Resources(registry, cluster).select(name, within);
+        }
+        Selection selection = prefix != null
+                ? Selection.ofRange(registry, KeyRange.prefix(KeyText.parse(prefix)))
+                : keys.isEmpty()
+                        ? Selection.ofNamespace(registry, within)
+                        : Selection.ofKey(registry, KeyText.parse(keys.get(0)));
+        return cluster -> selection;
+    }
+}

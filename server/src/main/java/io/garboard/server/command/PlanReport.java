@@ -1,0 +1,91 @@
+package io.garboard.server.command;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.garboard.server.logging.Printable;
+import io.garboard.undelete.history.PastState;
+import io.garboard.undelete.names.Selection;
+import io.garboard.undelete.plan.Step;
+import io.garboard.undelete.plan.Step.Action;
+import java.time.temporal.ChronoUnit;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+
+/** Prints the plan of {@code undelete}, and its result. */
+record PlanReport(Output output, Selection selection, PastState past) {
+
+    void plan(List<Step> steps) {
+        output.line(selection.name() + " as of revision " + past.revision()
+                + (past.time() == null ? "" : " (about " + past.time().truncatedTo(ChronoUnit.SECONDS) + ")")
+                + ", from " + past.source() + ":");
+        Map<List<String>, Integer> skipped = new LinkedHashMap<>();
+        for (Step step : steps) {
+            if (step.action() == Action.SKIP && step.note().equals(Step.REGENERATED)) {
+                skipped.merge(List.of(selection.registry().parse(step.key()).resource(), step.note()), 1, Integer::sum);
+            } else {
+                line(step);
+            }
+        }
+        skipped.forEach((group, count) -> line(Action.SKIP, count + " " + group.get(0), group.get(1)));
+        output.line(count(steps, Action.CREATE) + " to create, " + count(steps, Action.OVERWRITE) + " to overwrite, "
+                + others(steps));
+    }
+
+    /** Names the keys that did not go as planned. */
+    void result(List<Step> plan, List<Step> done) {
+        for (int i = 0; i < plan.size(); i++) {
+            if (done.get(i).action() != plan.get(i).action()) {
+                line(done.get(i));
+            }
+        }
+        output.line(count(done, Action.CREATE) + " created, " + count(done, Action.OVERWRITE) + " overwritten, "
+                + others(done));
+    }
+
+    private static String others(List<Step> steps) {
+        return count(steps, Action.KEEP) + " kept, " + count(steps, Action.SKIP) + " skipped, "
+                + count(steps, Action.BLOCKED) + " blocked";
+    }
+
+    static long count(List<Step> steps, Action action) {
+        return steps.stream().filter(step -> step.action() == action).count();
+    }
+
+    private void line(Step step) {
+        line(step.action(), selection.registry().name(step.key()), step.note());
+    }
+
+    private void line(Action action, String name, String note) {
+        output.line(String.format(Locale.ROOT, "  %-9s  %s%s", word(action), name, note.isEmpty() ? "" : ": " + note));
+    }
+
+    private static String word(Action action) {
+        return action.name().toLowerCase(Locale.ROOT);
+    }
+
+    /** One object on one line, printed in pieces: there may be many keys. */
+    void json(List<Step> steps, boolean dryRun) {
+        if (!output.isJson()) {
+            return;
+        }
+        String head = Output.object()
+                .put("revision", past.revision())
+                .put("time", past.time() == null ? null : past.time().toString())
+                .put("source", past.source())
+                .put("dryRun", dryRun)
+                .toString();
+        output.out().print(Printable.escape(head.substring(0, head.length() - 1)) + ",\"objects\":[");
+        String separator = "";
+        for (Step step : steps) {
+            ObjectNode object = Output.object()
+                    .put("name", selection.registry().name(step.key()))
+                    .put("key", step.key().toByteArray())
+                    .put("action", word(step.action()))
+                    .put("note", step.note());
+            output.out().print(separator + Printable.escape(object.toString()));
+            separator = ",";
+        }
+        output.out().println("]}");
+    }
+}

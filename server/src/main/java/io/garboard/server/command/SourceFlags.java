@@ -1,0 +1,131 @@
+package io.garboard.server.command;
+
+import io.garboard.backup.AmbiguousRestoreException;
+import io.garboard.backup.BackupHistory;
+import io.garboard.backup.Catalog;
+import io.garboard.backup.ChainScan;
+import io.garboard.etcd.rpc.ResponseHeader;
+import io.garboard.server.history.BackupSegment;
+import io.garboard.server.history.SavedValues;
+import io.garboard.server.history.SnapshotSegment;
+import io.garboard.spi.backup.BackupStore;
+import io.garboard.undelete.cluster.LiveCluster;
+import io.garboard.undelete.history.MemberSegment;
+import io.garboard.undelete.history.Segment;
+import io.garboard.undelete.history.Sources;
+import io.garboard.undelete.history.Spool;
+import io.garboard.undelete.names.Selection;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Where {@code history} and {@code undelete} read what the cluster has compacted. Closes what it opens. */
+final class SourceFlags implements AutoCloseable {
+    @Mixin
+    @SuppressWarnings("NullAway.Init") // picocli sets it
+    private BackupCommand.StoreFlags backups;
+
+    @Option(names = "--snapshot", paramLabel = "FILE", description = "Read only this snapshot, of Garboard or etcd.")
+    private @Nullable Path snapshot;
+
+    @Option(
+            names = "--skip-hash-check",
+            description = "Accept a --snapshot that was copied from etcd's data directory.")
+    private boolean skipHash;
+
+    @Option(
+            names = "--encryption-config",
+            paramLabel = "FILE",
+            description = "The server's or proxies' encryption config, for encrypted values in backups and snapshots.")
+    private @Nullable Path encryptionConfig;
+
+    @Option(names = "--plugin-dir", paramLabel = "DIR", description = BackupCommand.PLUGINS)
+    private @Nullable Path pluginDir;
+
+    @Option(
+            names = "--temp-dir",
+            paramLabel = "DIR",
+            description = "For encrypted temporary files; needs room for an unpacked full backup. Default: /tmp.")
+    private Path tempDir = Path.of(System.getProperty("java.io.tmpdir"));
+
+    private @Nullable SavedValues values;
+    private @Nullable BackupStore store;
+    private @Nullable List<Segment> segments;
+
+    void check(Output output) {
+        if (snapshot != null && backups.isGiven()) {
+            throw output.misuse("give either --snapshot or --backup-config");
+        }
+        if (backups.choosesHistory() && !backups.isGiven()) {
+            throw output.misuse("--cluster and --timeline need --backup-config");
+        }
+    }
+
+    Spool spool() throws IOException {
+        return new Spool(tempDir, Runtime.getRuntime().maxMemory());
+    }
+
+    /** Revisions of a snapshot or a chosen timeline need not be those of the live cluster, so its history is not used. */
+    Sources open(LiveCluster cluster, Selection selection, Output output, Progress progress) {
+        SavedValues decryption = new SavedValues(encryptionConfig, pluginDir);
+        values = decryption;
+        if (snapshot != null) {
+            List<Segment> only = List.of(new SnapshotSegment(snapshot, skipHash, decryption));
+            return new Sources(null, () -> only);
+        }
+        BackupSegment.Observer observer = new BackupSegment.Observer() {
+            @Override
+            public void left(long bytes) {
+                progress.left(bytes);
+            }
+
+            @Override
+            public void warn(String text) {
+                progress.between(() -> output.warn(text));
+            }
+        };
+        return new Sources(backups.choosesHistory() ? null : new MemberSegment(cluster), () -> {
+            if (segments == null && backups.isGiven()) {
+                BackupStore opened = backups.open(pluginDir);
+                store = opened;
+                segments = ChainScan.spans(history(opened, cluster, selection)).stream()
+                        .<Segment>map(span -> new BackupSegment(opened, span, decryption, tempDir, observer))
+                        .toList();
+            }
+            return Objects.requireNonNullElse(segments, List.of());
+        });
+    }
+
+    private BackupHistory history(BackupStore opened, LiveCluster cluster, Selection selection) throws IOException {
+        List<BackupHistory> all = backups.candidates(opened, Catalog.read(opened));
+        // After the listing, so that no backup of this cluster is ahead of it.
+        ResponseHeader live = cluster.header(selection.someKey());
+        List<BackupHistory> fitting = all.stream()
+                .filter(history -> backups.choosesHistory()
+                        || (history.last().history().clusterId() == live.getClusterId()
+                                && history.last().revision() <= live.getRevision()))
+                .toList();
+        if (fitting.size() != 1) {
+            throw new AmbiguousRestoreException(
+                    (fitting.isEmpty() ? "the store has no history of this cluster" : "the store has several histories")
+                            + ": choose one with --timeline",
+                    (fitting.isEmpty() ? all : fitting)
+                            .stream().map(BackupHistory::describe).toList());
+        }
+        return fitting.get(0);
+    }
+
+    @Override
+    public void close() throws IOException {
+        if (values != null) {
+            values.close();
+        }
+        if (store != null) {
+            store.close();
+        }
+    }
+}

@@ -1,0 +1,64 @@
+package io.garboard.server.history;
+
+import com.google.protobuf.ByteString;
+import io.garboard.backup.BackupFile;
+import io.garboard.core.backup.KeyHistory;
+import io.garboard.core.backup.SavedState;
+import io.garboard.core.service.ProxyKeys;
+import io.garboard.undelete.history.LeaseClock;
+import io.garboard.undelete.history.Segment;
+import io.garboard.undelete.names.Selection;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** Passes the selected rows of a full backup or snapshot, and of the change files after it, to a listener. */
+final class FileScan {
+    private final Predicate<ByteString> selected;
+    private final LeaseClock clock;
+    private final SavedValues values;
+    private final Segment.Listener listener;
+    private long reached;
+
+    FileScan(Selection selection, SavedValues values, Segment.Listener listener) {
+        this.selected = selection.matcher();
+        this.clock = new LeaseClock(selection.registry());
+        this.values = values;
+        this.listener = listener;
+    }
+
+    /** @param name null for a snapshot */
+    void read(SavedState file, @Nullable BackupFile name) throws IOException {
+        long oldest = 0;
+        if (reached == 0) {
+            oldest = KeyHistory.oldestRevision(file);
+            listener.start(oldest);
+        }
+        Instant savedAt = name == null || name.isFull() ? null : name.time();
+        long last = KeyHistory.scan(file, reached, this::isWanted, row -> {
+            values.notice(row);
+            if (selected.test(row.getKey())) {
+                listener.row(values.decrypt(file, row, savedAt));
+            }
+            clock.timeOf(row).ifPresent(time -> listener.time(row.getModRevision(), time));
+        });
+        // Compaction may have removed the last revision's row.
+        last = Math.max(name == null ? last : name.revision(), oldest);
+        if (name != null && last >= reached) {
+            listener.time(last, name.time());
+        }
+        reached = Math.max(reached, last);
+    }
+
+    private boolean isWanted(ByteString key) {
+        return !listener.isDone()
+                && (selected.test(key) || clock.range().contains(key) || key.equals(ProxyKeys.ENCRYPTION));
+    }
+
+    void end() throws IOException {
+        if (!listener.isDone()) {
+            listener.end(reached);
+        }
+    }
+}

@@ -1,0 +1,39 @@
+package io.garboard.server.history;
+
+import com.google.protobuf.ByteString;
+import io.garboard.core.command.EncryptionState;
+import io.garboard.core.error.EtcdError.GrpcCode;
+import io.garboard.core.service.Answers.RefusedException;
+import io.garboard.core.service.ProxyKeys;
+import io.garboard.etcd.mvcc.KeyValue;
+import io.garboard.etcd.rpc.TxnRequest;
+import io.garboard.etcd.txn.Txns;
+import io.garboard.undelete.cluster.LiveCluster;
+import java.io.IOException;
+
+/** Refuses to write into the etcd behind encrypting proxies, where a restored Secret would be stored in clear. */
+public final class ProxyBypass {
+    private ProxyBypass() {}
+
+    public static void refuse(LiveCluster cluster) throws IOException {
+        try {
+            KeyValue state = cluster.get(ProxyKeys.ENCRYPTION);
+            if (state == null
+                    || EncryptionState.parseFrom(state.getValue()).getKeyring().isEmpty()) {
+                return;
+            }
+            // This changes nothing anywhere, and only a proxy rejects it.
+            var unused = cluster.txn(TxnRequest.newBuilder()
+                    .addCompare(Txns.never(ProxyKeys.ENCRYPTION))
+                    .addSuccess(Txns.put(ProxyKeys.ENCRYPTION, ByteString.EMPTY))
+                    .build());
+        } catch (RefusedException e) {
+            if (e.error().code() == GrpcCode.UNAVAILABLE) {
+                throw e;
+            }
+            return;
+        }
+        throw new IOException(
+                "proxies encrypt this cluster's values, and this endpoint is not one of them: give a proxy in --endpoints");
+    }
+}

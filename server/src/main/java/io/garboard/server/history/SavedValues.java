@@ -1,0 +1,132 @@
+package io.garboard.server.history;
+
+import com.google.protobuf.ByteString;
+import io.garboard.core.backup.KeyHistory;
+import io.garboard.core.backup.SavedState;
+import io.garboard.core.command.EncryptionState;
+import io.garboard.core.service.ProxyKeys;
+import io.garboard.encryption.cipher.CiphertextHeader;
+import io.garboard.encryption.config.EncryptionConfigFile;
+import io.garboard.encryption.config.KeyServiceCatalog;
+import io.garboard.encryption.config.KeyServiceSettings;
+import io.garboard.encryption.config.YamlSection.InvalidConfigException;
+import io.garboard.encryption.keyring.KeyringEditor;
+import io.garboard.encryption.member.ProxyDecryption;
+import io.garboard.encryption.member.StateDecryption;
+import io.garboard.etcd.mvcc.KeyValue;
+import io.garboard.server.config.ConfigException;
+import io.garboard.server.plugin.OtherProviders;
+import io.garboard.spi.encryption.KeyEncryptionService;
+import io.garboard.spi.encryption.KeyServiceException;
+import io.garboard.undelete.history.Row;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Decrypts rows of snapshots and backups, whether members or proxies encrypted them. Confined to one thread. */
+public final class SavedValues implements AutoCloseable {
+    private final @Nullable Path config;
+    private final @Nullable Path pluginDir;
+    private @Nullable KeyEncryptionService service;
+    private @Nullable KeyringEditor keys;
+
+    private @Nullable SavedState file;
+    private EncryptionState state = EncryptionState.getDefaultInstance();
+    private @Nullable StateDecryption member;
+    private boolean searchedFile;
+
+    /** The values that the proxies' keyring has had, oldest first within a file. */
+    private final Set<ByteString> proxyStates = new LinkedHashSet<>();
+
+    private @Nullable ProxyDecryption proxies;
+
+    /** The key service is opened when the first value needs it. */
+    public SavedValues(@Nullable Path encryptionConfig, @Nullable Path pluginDir) {
+        this.config = encryptionConfig;
+        this.pluginDir = pluginDir;
+    }
+
+    /** Takes any row, so that the proxies' keyring is known when a later file needs it. */
+    void notice(KeyValue row) {
+        if (row.getKey().equals(ProxyKeys.ENCRYPTION) && !row.getValue().isEmpty() && proxyStates.add(row.getValue())) {
+            proxies = null;
+        }
+    }
+
+    /** A value that cannot be decrypted stays as it is, with the reason: other keys can be restored without it. */
+    Row decrypt(SavedState from, KeyValue row, @Nullable Instant savedAt) throws IOException {
+        if (CiphertextHeader.of(row.getValue()) == null) {
+            return new Row(row, "", savedAt);
+        }
+        if (config == null) {
+            return new Row(row, "it is encrypted: give the server's --encryption-config", savedAt);
+        }
+        KeyringEditor editor = keys(config);
+        enter(from);
+        try {
+            if (member == null) {
+                member = StateDecryption.of(state, editor);
+            }
+            KeyValue plain = KeyValue.parseFrom(member.decrypt(row.toByteArray()));
+            return new Row(
+                    CiphertextHeader.of(plain.getValue()) == null
+                            ? plain
+                            : proxies(from, editor).decrypt(plain),
+                    "",
+                    savedAt);
+        } catch (IOException e) {
+            return new Row(row, "it cannot be decrypted: " + e.getMessage(), savedAt);
+        }
+    }
+
+    /** Each file has the keyring of its own rows, whatever was rotated since. */
+    private void enter(SavedState next) throws IOException {
+        if (!next.equals(file)) {
+            file = next;
+            searchedFile = false;
+            EncryptionState nextState = next.encryption();
+            member = nextState.equals(state) ? member : null;
+            state = nextState;
+        }
+    }
+
+    /** After a compaction, the keyring's row may follow the values that need it. */
+    private ProxyDecryption proxies(SavedState from, KeyringEditor editor) throws IOException {
+        if (!searchedFile) {
+            searchedFile = true;
+            KeyHistory.read(from, ProxyKeys.ENCRYPTION).forEach(this::notice);
+        }
+        if (proxies == null) {
+            proxies = new ProxyDecryption(List.copyOf(proxyStates), editor);
+        }
+        return proxies;
+    }
+
+    private KeyringEditor keys(Path path) throws IOException {
+        if (keys == null) {
+            try {
+                KeyServiceCatalog catalog = OtherProviders.keyServices(pluginDir);
+                KeyServiceSettings settings =
+                        new EncryptionConfigFile(catalog).read(path).keyService();
+                service = catalog.open(settings);
+                keys = new KeyringEditor(settings.provider(), service, new SecureRandom(), InstantSource.system());
+            } catch (ConfigException | InvalidConfigException | KeyServiceException e) {
+                throw new IOException("--encryption-config: " + e.getMessage(), e);
+            }
+        }
+        return keys;
+    }
+
+    @Override
+    public void close() {
+        if (service != null) {
+            service.close();
+        }
+    }
+}
