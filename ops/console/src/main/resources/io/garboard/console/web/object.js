@@ -38,7 +38,7 @@ export function object(page, key) {
       return;
     }
     try {
-      found.replaceChildren(...shown(await ask('/v3/console/object', { key: keyOfText(key) })));
+      found.replaceChildren(...shown(key, await ask('/v3/console/object', { key: keyOfText(key) })));
     } catch (error) {
       if (error instanceof Refused) {
         throw error;
@@ -48,10 +48,22 @@ export function object(page, key) {
   };
 }
 
-function shown({ resource, namespace, name, secret, versions = [] }) {
+function shown(key, { resource, namespace, name, secret, versions = [] }) {
   if (!versions.length) {
-    return [html('p', {}, 'Object not found. Enter its full key, as in /registry/pods/default/web-0.')];
+    return [
+      html('p', {}, 'Object not found. Enter its full key, as in /registry/pods/default/web-0.'),
+      html('p', {}, 'If it was deleted, this brings it back: ', html('code', {}, `garboard undelete --key=${quoted(key)}`)),
+    ];
   }
+  const path = [resource, namespace, name].filter(Boolean).join('/');
+  const target = key.startsWith('/registry/') && /^[a-z][\w.-]*(\/[\w.:-]+){1,2}$/.test(path) ? path : `--key=${quoted(key)}`;
+  const restoring = ({ revision }) =>
+    html(
+      'p',
+      {},
+      'To bring this version back: ',
+      html('code', {}, `garboard undelete ${target} --to-revision ${revision} --overwrite`),
+    );
   return [
     html('h2', {}, [resource, namespace, name].filter(Boolean).join(' / ')),
     html(
@@ -62,13 +74,16 @@ function shown({ resource, namespace, name, secret, versions = [] }) {
         : `The newest ${VERSIONS_MAX} versions, newest first.`,
     ),
     ...(secret ? [html('p', {}, html('strong', {}, 'This is a secret: its values are never shown.'))] : []),
-    ...versions.map((version, i) =>
+    ...versions.flatMap((version, i) =>
       secret || !version.yaml
-        ? html('p', { class: 'version' }, heading(version))
-        : openable(version, versions[i + 1], i === 0),
+        ? [html('p', { class: 'version' }, heading(version)), restoring(version)]
+        : [openable(version, versions[i + 1], i === 0, restoring(version))],
     ),
   ];
 }
+
+// For a shell: whoever writes a key must not get a command run.
+const quoted = (text) => `'${text.replaceAll("'", "'\\''")}'`;
 
 function heading({ revision, version, bytes: size, lease }) {
   const state = Number(version ?? 0) ? `version ${version}, ${bytes(Number(size ?? 0))}` : 'deleted';
@@ -76,12 +91,13 @@ function heading({ revision, version, bytes: size, lease }) {
 }
 
 // Compared only when it is opened: there may be a hundred of a megabyte each.
-function openable(version, before, open) {
+function openable(version, before, open, command) {
   const details = html('details', { class: 'version', toggle: fill }, html('summary', {}, heading(version)));
   details.open = open;
   function fill() {
     if (details.open && details.children.length === 1) {
-      details.append(...(before?.yaml ? changes(before, version) : [html('pre', { tabindex: 0 }, version.yaml)]));
+      const text = before?.yaml ? changes(before, version) : [html('pre', { tabindex: 0 }, version.yaml)];
+      details.append(...text, command);
     }
   }
   return details;

@@ -107,7 +107,12 @@ final class ConsoleTest {
             assertThat(browser.await("#view table", "busy")).containsSubsequence("busy", "quiet");
 
             browser.open("object//registry/leases/kube-system/hot");
-            assertThat(browser.await("#view", "round: 19")).contains("round: 18");
+            assertThat(browser.await("#view", "round: 19"))
+                    .contains("round: 18")
+                    .containsPattern("garboard undelete leases/kube-system/hot --to-revision \\d+ --overwrite");
+
+            browser.open("object/it's;gone");
+            browser.await("#view", "garboard undelete --key='it'\\''s;gone'");
 
             browser.open("object//registry/secrets/busy/password");
             browser.await("#view", "secrets / busy / password");
