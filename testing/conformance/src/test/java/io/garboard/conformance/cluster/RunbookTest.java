@@ -16,8 +16,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -191,46 +189,36 @@ class RunbookTest {
         Path store = Files.createDirectory(directory.resolve("store"));
         Path config = Files.writeString(
                 directory.resolve("backup.yaml"), "store: {type: directory, path: " + store + "}\nchanges: 1s\n");
-        String shop = "/registry/deployments/shop/";
+        String web = "/registry/deployments/shop/web";
+        String object = "{\"kind\":\"Thing\",\"metadata\":{}}";
         try (ServerProcess live = ServerProcess.launch(DEFAULT_BACKEND, "--backup-config=" + config)) {
             Etcdctl etcdctl = new Etcdctl(live.endpoint());
-            etcdctl.insist("put", shop + "web", "two lines\nand no end");
-            etcdctl.insist("put", "/registry/deployments/other/web", "old");
-            Await.until(PATIENCE, live::logTail, () -> isSaved(store, 3));
-            String before =
-                    Instant.now().plusSeconds(1).truncatedTo(ChronoUnit.SECONDS).toString();
-            Await.until(PATIENCE, live::logTail, () -> Instant.now()
-                    .isAfter(Instant.parse(before).plusSeconds(2)));
-            etcdctl.insist("put", "/registry/deployments/other/web", "new");
-            etcdctl.insist("del", "--prefix", shop);
-            Await.until(PATIENCE, live::logTail, () -> isSaved(store, 5));
+            Await.until(PATIENCE, live::logTail, () -> isSaved(store, 1));
+            etcdctl.insist("put", "/registry/namespaces/shop", object);
+            etcdctl.insist("put", web, object);
+            etcdctl.insist("put", "/registry/deployments/shop-gone/web", object);
+            etcdctl.insist("del", "/registry/namespaces/shop");
+            etcdctl.insist("del", "--prefix", "/registry/deployments/shop");
+            Await.until(PATIENCE, live::logTail, () -> isSaved(store, 6));
+            etcdctl.insist("compact", "6");
 
             Runbook runbook = Runbook.recovery("Recover deleted objects");
-            Map<String, String> files = Map.of("backup.yaml", config.toString());
-            Map<String, String> beside = Map.of("127.0.0.1:12379", "127.0.0.1:" + ServerProcess.somePort());
-            String tuesday = directory.resolve("tuesday").toString();
-            runbook.run(
-                    Map.of(),
-                    Map.of("backup.yaml", config.toString(), "2026-12-15T09:30:00Z", before, "tuesday", tuesday));
-            runbook.run(Map.of(), files);
-            Process server = runbook.start(with(
-                    beside, Map.of("tuesday", tuesday, "127.0.0.1:12380", "127.0.0.1:" + ServerProcess.somePort())));
-            try {
-                assertThat(runbook.run(Map.of(), beside)).contains(shop + "web");
-                Process mirror = runbook.start(with(beside, Map.of("http://10.0.0.1:2379", live.endpoint())));
-                try {
-                    Await.until(PATIENCE, live::logTail, () -> !get(etcdctl, shop + "web")
-                            .isEmpty());
-                } finally {
-                    mirror.destroy();
-                }
-            } finally {
-                server.destroy();
-                server.waitFor();
-            }
+            Map<String, String> endpoints = Map.of("ETCDCTL_ENDPOINTS", live.endpoint());
+            assertThat(runbook.run(endpoints, Map.of("backup.yaml", config.toString())))
+                    .contains("deployments/shop/web")
+                    .doesNotContain("shop-gone");
+            assertThat(runbook.run(
+                            endpoints,
+                            Map.of(
+                                    "backup.yaml",
+                                    config.toString(),
+                                    "garboard undelete",
+                                    "echo y | garboard undelete")))
+                    .contains("2 created");
+
             assertThat(runbook.isDone()).isTrue();
-            assertThat(get(etcdctl, shop + "web")).isEqualTo("two lines\nand no end\n");
-            assertThat(get(etcdctl, "/registry/deployments/other/web")).isEqualTo("new\n");
+            assertThat(get(etcdctl, web)).isEqualTo(object + "\n");
+            assertThat(get(etcdctl, "/registry/deployments/shop-gone/web")).isEmpty();
         }
     }
 

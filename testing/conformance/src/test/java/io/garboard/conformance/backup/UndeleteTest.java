@@ -1,0 +1,229 @@
+package io.garboard.conformance.backup;
+
+import static com.google.protobuf.ByteString.copyFromUtf8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.garboard.conformance.encryption.Secrets;
+import io.garboard.conformance.etcdctl.Certificates;
+import io.garboard.conformance.harness.Await;
+import io.garboard.conformance.harness.EncryptionFiles;
+import io.garboard.conformance.harness.EtcdClient;
+import io.garboard.conformance.harness.Etcdctl;
+import io.garboard.conformance.harness.ServerKind;
+import io.garboard.conformance.harness.ServerProcess;
+import io.garboard.conformance.harness.Tool;
+import io.garboard.etcd.rpc.PutRequest;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The commands {@code history} and {@code undelete} as processes, against Garboard, etcd and an encrypting proxy. */
+@Tag("conformance")
+class UndeleteTest {
+    private static final Duration PATIENCE = Duration.ofMinutes(3);
+    private static final int KEYS = 1_000;
+    private static final String SECRET = "/k8s/secrets/shop/web";
+
+    @TempDir
+    Path directory;
+
+    private static String object(String kind, String value) {
+        return "{\"kind\":\"" + kind + "\",\"metadata\":{},\"data\":{\"password\":\"" + value + "\"}}";
+    }
+
+    /** With a small heap, and no input. */
+    private Process start(List<String> flags, String... arguments) throws IOException {
+        List<String> command = new ArrayList<>(Tool.GARBOARD.command());
+        command.add(1, "-Xmx56m");
+        command.addAll(List.of(arguments));
+        command.addAll(flags);
+        Process process = new ProcessBuilder(command)
+                .redirectErrorStream(true)
+                .redirectOutput(directory.resolve("out").toFile())
+                .start();
+        process.getOutputStream().close();
+        return process;
+    }
+
+    private String run(int exitCode, List<String> flags, String... arguments) throws Exception {
+        int actual = start(flags, arguments).waitFor();
+        String out = Files.readString(directory.resolve("out"));
+        assertThat(actual).as(out).isEqualTo(exitCode);
+        assertThat(out).doesNotContain(Secrets.NEEDLE);
+        return out;
+    }
+
+    private static long put(EtcdClient client, String key, String value) {
+        return client.kv()
+                .put(PutRequest.newBuilder()
+                        .setKey(copyFromUtf8(key))
+                        .setValue(copyFromUtf8(value))
+                        .build())
+                .getHeader()
+                .getRevision();
+    }
+
+    private static String get(Etcdctl etcdctl, String... arguments) throws Exception {
+        return etcdctl.insist(Stream.concat(Stream.of("get", "--print-value-only"), Stream.of(arguments))
+                        .toArray(String[]::new))
+                .out();
+    }
+
+    private static List<Path> backups(Path store, String pattern) throws IOException {
+        try (Stream<Path> files = Files.list(store)) {
+            return files.filter(file -> file.getFileName().toString().matches(pattern))
+                    .sorted()
+                    .toList();
+        }
+    }
+
+    @Test
+    void aWriterRestoresItsPrefixFromEncryptedBackupsDespiteAKill() throws Exception {
+        EncryptionFiles files = new EncryptionFiles(directory);
+        files.configure(List.of("/app/"));
+        Path store = Files.createDirectory(directory.resolve("store"));
+        Path config = Files.writeString(
+                directory.resolve("backup.yaml"),
+                "{store: {type: directory, path: " + store + "}, changes: 1s, keyService: {provider: local, keyFile: "
+                        + files.keyFile() + "}}");
+        try (ServerProcess server =
+                        ServerProcess.launch(ServerKind.firstUnderTest(), files.flag(), "--backup-config=" + config);
+                EtcdClient client = server.connect()) {
+            Etcdctl etcdctl = new Etcdctl(server.endpoint());
+            Await.until(PATIENCE, server::logTail, () -> !backups(store, ".*_full_.*\\.gz.*")
+                    .isEmpty());
+            for (int i = 0; i < KEYS; i++) {
+                put(client, "/app/" + i, Secrets.NEEDLE + i);
+            }
+            String expected = get(etcdctl, "--prefix", "/app/");
+            etcdctl.insist("del", "--prefix", "/app/");
+            long last = put(client, "/other", "1");
+            Await.until(PATIENCE, server::logTail, () -> !backups(store, ".*_r" + last + "_after.*\\.gz.*")
+                    .isEmpty());
+            etcdctl.insist("compact", Long.toString(last));
+            run(0, List.of(), "backup", "now", "--endpoints", server.endpoint());
+            List<Path> fulls = backups(store, ".*_full_.*\\.gz.*");
+            Files.writeString(fulls.get(fulls.size() - 1), "corrupt");
+            for (String command : List.of(
+                    "user add root:r",
+                    "role add root",
+                    "user grant-role root root",
+                    "user add app:a",
+                    "role add app",
+                    "user grant-role app app",
+                    "role grant-permission app --prefix read /app/",
+                    "auth enable")) {
+                etcdctl.insist(command.split(" ", -1));
+            }
+            List<String> flags = List.of(
+                    "--prefix=/app/",
+                    "--endpoints=" + server.endpoint(),
+                    "--user=app:a",
+                    "--backup-config=" + config,
+                    files.flag());
+
+            assertThat(run(1, flags, "undelete"))
+                    .contains(KEYS + " to create", "cannot read backup file", "nothing was written");
+            assertThat(run(1, flags, "undelete", "--yes")).contains("permission denied");
+            etcdctl.insist("--user=root:r", "role", "grant-permission", "app", "--prefix", "readwrite", "/app/");
+            Process killed = start(flags, "undelete", "--yes");
+            Await.until(PATIENCE, server::logTail, () -> server.log().contains("undelete: ") || !killed.isAlive());
+            killed.destroyForcibly().waitFor();
+            String again = run(0, flags, "undelete", "--yes", "-w", "json");
+
+            assertThat(again).contains("\"revision\":" + (last - 2), "\"action\":\"keep\"");
+            assertThat(get(etcdctl, "--user=app:a", "--prefix", "/app/")).isEqualTo(expected);
+            assertThat(server.log()).contains("restored [/app/0] as of revision " + (last - 2));
+            assertThat(Secrets.filesWithNeedle(server.dataDirectory())).isEmpty();
+        }
+    }
+
+    @Test
+    void etcdIsSourceAndTarget() throws Exception {
+        try (ServerProcess etcd = ServerProcess.launch(ServerKind.ETCD);
+                EtcdClient client = etcd.connect()) {
+            Etcdctl etcdctl = new Etcdctl(etcd.endpoint());
+            put(client, "/k8s/namespaces/shop", object("Namespace", ""));
+            put(client, SECRET, object("Secret", "first"));
+            etcdctl.insist("compact", "3");
+            put(client, SECRET, object("Secret", Secrets.NEEDLE));
+            etcdctl.insist("del", "--prefix", "/k8s/");
+            List<String> flags = List.of("--etcd-prefix=/k8s", "--endpoints=" + etcd.endpoint());
+
+            assertThat(run(0, flags, "history", "secret/shop/web", "--yaml"))
+                    .contains("data.password", "intact at revision 4")
+                    .doesNotContain("first");
+            assertThat(run(0, flags, "undelete", "-n", "shop", "--yes")).contains("2 created");
+
+            assertThat(get(etcdctl, SECRET)).contains(Secrets.NEEDLE);
+        }
+    }
+
+    @Test
+    void aSecretOfEtcdsSnapshotComesBackThroughAProxyAfterARotation() throws Exception {
+        EncryptionFiles files = new EncryptionFiles(directory);
+        files.configure(List.of("/k8s/secrets/"), "administrators: [admin]");
+        Certificates certificates = new Certificates(directory);
+        certificates.sign("server");
+        certificates.sign("admin");
+        String secure = "https://127.0.0.1:" + ServerProcess.somePort();
+        List<String> tls = List.of(
+                "--endpoints=" + secure,
+                "--cacert=" + certificates.path("ca.crt"),
+                "--cert=" + certificates.path("admin.crt"),
+                "--key=" + certificates.path("admin.key"));
+        String snapshot = directory.resolve("saved.db").toString();
+        try (ServerProcess etcd = ServerProcess.launch(ServerKind.ETCD);
+                ServerProcess proxy = ServerProcess.launchInFrontOf(
+                        etcd,
+                        "proxy",
+                        List.of(secure),
+                        files.flag(),
+                        "--client-cert-auth",
+                        "--cert-file=" + certificates.path("server.crt"),
+                        "--key-file=" + certificates.path("server.key"),
+                        "--trusted-ca-file=" + certificates.path("ca.crt"));
+                EtcdClient client = proxy.connect()) {
+            Etcdctl direct = new Etcdctl(etcd.endpoint());
+            Etcdctl etcdctl = new Etcdctl(proxy.endpoint());
+            etcdctl.insist("put", SECRET, Secrets.NEEDLE);
+            etcdctl.insist("del", SECRET);
+            assertThat(run(0, tls, "undelete", "--key", SECRET, "--yes"))
+                    .contains("the cluster's history", "1 created");
+            direct.insist("snapshot", "save", snapshot);
+            etcdctl.insist("del", SECRET);
+            run(0, tls, "keyring", "rotate-dek");
+            Await.until(PATIENCE, proxy::logTail, () -> {
+                direct.insist("compact", Long.toString(put(client, "/other", "1")));
+                return run(0, tls, "keyring", "status").contains("epoch 1: retired");
+            });
+
+            assertThat(run(
+                            1,
+                            List.of("--endpoints=" + etcd.endpoint()),
+                            "undelete",
+                            "--key",
+                            SECRET,
+                            "--yes",
+                            "--snapshot",
+                            snapshot,
+                            files.flag()))
+                    .contains("give a proxy");
+            assertThat(run(1, tls, "undelete", "--key", SECRET, "--yes", "--snapshot", snapshot))
+                    .contains("blocked", "--encryption-config");
+            assertThat(run(0, tls, "undelete", "--key", SECRET, "--yes", "--snapshot", snapshot, files.flag()))
+                    .contains("1 created");
+
+            assertThat(get(etcdctl, SECRET)).isEqualTo(Secrets.NEEDLE + "\n");
+            assertThat(Secrets.filesWithNeedle(etcd.dataDirectory())).isEmpty();
+            assertThat(proxy.log()).contains("undelete: admin at ");
+        }
+    }
+}
