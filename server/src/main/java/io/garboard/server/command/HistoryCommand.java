@@ -62,9 +62,9 @@ final class HistoryCommand implements Callable<Integer> {
                 Spool spool = opened.spool();
                 Progress progress = output.progress("to read")) {
             LiveCluster cluster = new LiveCluster(client.services(), member.requestSeconds());
-            Selection selection = selector.select(cluster);
+            Selection selection = selector.select(cluster, false);
             Lines lines = new Lines(selection, progress);
-            ChangeLog.list(opened.open(cluster, selection, output, progress), selection, from, spool, lines);
+            ChangeLog.list(opened.open(cluster, selection, true, output, progress), selection, from, spool, lines);
             progress.between(lines::finish);
         }
         return ExitCode.OK;
@@ -82,7 +82,7 @@ final class HistoryCommand implements Callable<Integer> {
 
     /** Prints as it reads, so that memory does not grow with the history. */
     private final class Lines implements ChangeLog.Printer {
-        private static final String FORMAT = "%-21s  %8s  %-11s  %s  %s  %s";
+        private static final String FORMAT = "%-21s  %8s  %-11s  %-40s  %-25s  %s";
 
         private final Selection selection;
         private final Progress progress;

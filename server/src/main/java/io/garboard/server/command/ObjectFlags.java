@@ -45,7 +45,8 @@ final class ObjectFlags {
 
     /** Needs the cluster only for the names of custom resources. */
     interface Selector {
-        Selection select(LiveCluster cluster) throws IOException;
+        /** With {@code withContents}, a namespace or definition that is named as an object includes its objects. */
+        Selection select(LiveCluster cluster, boolean withContents) throws IOException;
     }
 
     /** Checks the flags before anything is connected. */
@@ -62,13 +63,16 @@ final class ObjectFlags {
         String within = Objects.requireNonNullElse(namespace, "");
         String name = object;
         if (name != null) {
-            return cluster -> new Resources(registry, cluster).select(name, within);
+            return (cluster, withContents) -> {
+                Selection named = new Resources(registry, cluster).select(name, within);
+                return withContents ? named.includingContents() : named;
+            };
         }
         Selection selection = prefix != null
                 ? Selection.ofRange(registry, KeyRange.prefix(KeyText.parse(prefix)))
                 : keys.isEmpty()
                         ? Selection.ofNamespace(registry, within)
                         : Selection.ofKey(registry, KeyText.parse(keys.get(0)));
-        return cluster -> selection;
+        return (cluster, withContents) -> selection;
     }
 }

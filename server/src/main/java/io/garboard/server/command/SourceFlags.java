@@ -10,7 +10,6 @@ import io.garboard.server.history.SavedValues;
 import io.garboard.server.history.SnapshotSegment;
 import io.garboard.spi.backup.BackupStore;
 import io.garboard.undelete.cluster.LiveCluster;
-import io.garboard.undelete.history.MemberSegment;
 import io.garboard.undelete.history.Segment;
 import io.garboard.undelete.history.Sources;
 import io.garboard.undelete.history.Spool;
@@ -70,12 +69,12 @@ final class SourceFlags implements AutoCloseable {
     }
 
     /** Revisions of a snapshot or a chosen timeline need not be those of the live cluster, so its history is not used. */
-    Sources open(LiveCluster cluster, Selection selection, Output output, Progress progress) {
-        SavedValues decryption = new SavedValues(encryptionConfig, pluginDir);
+    Sources open(LiveCluster cluster, Selection selection, boolean withProxyValues, Output output, Progress progress) {
+        SavedValues decryption = new SavedValues(encryptionConfig, pluginDir, withProxyValues);
         values = decryption;
         if (snapshot != null) {
             List<Segment> only = List.of(new SnapshotSegment(snapshot, skipHash, decryption));
-            return new Sources(null, () -> only);
+            return new Sources(cluster, false, () -> only);
         }
         BackupSegment.Observer observer = new BackupSegment.Observer() {
             @Override
@@ -88,7 +87,7 @@ final class SourceFlags implements AutoCloseable {
                 progress.between(() -> output.warn(text));
             }
         };
-        return new Sources(backups.choosesHistory() ? null : new MemberSegment(cluster), () -> {
+        return new Sources(cluster, !backups.choosesHistory(), () -> {
             if (segments == null && backups.isGiven()) {
                 BackupStore opened = backups.open(pluginDir);
                 store = opened;

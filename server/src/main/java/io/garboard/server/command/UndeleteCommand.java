@@ -18,7 +18,6 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -36,9 +35,6 @@ import picocli.CommandLine.Option;
 @SuppressWarnings("NullAway.Init") // picocli sets the mixins
 final class UndeleteCommand implements Callable<Integer> {
     private static final Duration COLLECTOR_PAUSE = Duration.ofSeconds(2);
-
-    /** What exists may never have been deleted, and a search of all backups would take long to show that. */
-    private static final Duration SEARCH_IF_LIVE = Duration.ofDays(1);
 
     @Mixin
     private ObjectFlags objects;
@@ -85,7 +81,7 @@ final class UndeleteCommand implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
         ObjectFlags.Selector selector = objects.selector(member.takeStoreKeys(), output);
         sources.check(output);
-        Point given = givenPoint();
+        Point point = point();
         if (output.isJson() && !yes && !dryRun) {
             throw output.misuse("-w json cannot ask: give --yes or --dry-run");
         }
@@ -93,14 +89,14 @@ final class UndeleteCommand implements Callable<Integer> {
                 SourceFlags opened = sources;
                 Spool spool = opened.spool()) {
             LiveCluster cluster = new LiveCluster(client.services(), member.requestSeconds());
-            Selection selection = selector.select(cluster).includingContents();
-            ProxyBypass.refuse(cluster);
+            Selection selection = selector.select(cluster, true);
+            boolean withProxyValues = ProxyBypass.ruleOut(cluster);
             PastState past;
             List<Step> plan;
             try (Progress progress = output.progress("to read")) {
                 progress.stage("reading the history");
-                Point point = given == null ? beforeDeletion(cluster, selection) : given;
-                past = Search.run(opened.open(cluster, selection, output, progress), selection, point, spool);
+                past = Search.run(
+                        opened.open(cluster, selection, withProxyValues, output, progress), selection, point, spool);
                 int keys = past.keys().size();
                 if (keys == 0) {
                     throw new IOException(selection.name() + " did not exist at revision " + past.revision()
@@ -122,19 +118,14 @@ final class UndeleteCommand implements Callable<Integer> {
         }
     }
 
-    private @Nullable Point givenPoint() {
+    private Point point() {
         if (revision != null && (revision <= 0 || time != null)) {
             throw output.misuse("give either --to or --to-revision, which is above 0");
         }
         if (revision != null) {
             return new Point.AtRevision(revision);
         }
-        return time == null ? null : new Point.AtTime(BackupCommand.instant(time, output));
-    }
-
-    private static Point beforeDeletion(LiveCluster cluster, Selection selection) throws IOException {
-        boolean isLive = selection.anchor() != null && cluster.get(selection.anchor()) != null;
-        return new Point.BeforeDeletion(isLive ? Instant.now().minus(SEARCH_IF_LIVE) : Instant.MIN);
+        return time == null ? new Point.BeforeDeletion() : new Point.AtTime(BackupCommand.instant(time, output));
     }
 
     private int carryOut(List<Step> plan, PastState past, Selection selection, PlanWriter writer) throws IOException {

@@ -2,6 +2,7 @@ package io.garboard.server.history;
 
 import com.google.protobuf.ByteString;
 import io.garboard.core.command.EncryptionState;
+import io.garboard.core.error.EtcdError;
 import io.garboard.core.error.EtcdError.GrpcCode;
 import io.garboard.core.service.Answers.RefusedException;
 import io.garboard.core.service.ProxyKeys;
@@ -15,25 +16,38 @@ import java.io.IOException;
 public final class ProxyBypass {
     private ProxyBypass() {}
 
-    public static void refuse(LiveCluster cluster) throws IOException {
+    /** Fails if the endpoint is such an etcd. Returns false if the user lacks the permission to find out. */
+    public static boolean ruleOut(LiveCluster cluster) throws IOException {
         try {
             KeyValue state = cluster.get(ProxyKeys.ENCRYPTION);
             if (state == null
-                    || EncryptionState.parseFrom(state.getValue()).getKeyring().isEmpty()) {
-                return;
+                    || EncryptionState.parseFrom(state.getValue()).getKeyring().isEmpty()
+                    || isProxy(cluster)) {
+                return true;
             }
-            // This changes nothing anywhere, and only a proxy rejects it.
+        } catch (IOException e) {
+            if (!LiveCluster.is(EtcdError.PERMISSION_DENIED, e)) {
+                throw e;
+            }
+            return isProxy(cluster);
+        }
+        throw new IOException(
+                "proxies encrypt this cluster's values, and this endpoint is not one of them: give a proxy in --endpoints");
+    }
+
+    /** The transaction changes nothing anywhere, and only a proxy rejects it as touching a reserved key. */
+    private static boolean isProxy(LiveCluster cluster) throws IOException {
+        try {
             var unused = cluster.txn(TxnRequest.newBuilder()
                     .addCompare(Txns.never(ProxyKeys.ENCRYPTION))
                     .addSuccess(Txns.put(ProxyKeys.ENCRYPTION, ByteString.EMPTY))
                     .build());
+            return false;
         } catch (RefusedException e) {
             if (e.error().code() == GrpcCode.UNAVAILABLE) {
                 throw e;
             }
-            return;
+            return String.valueOf(e.getMessage()).contains(ProxyKeys.ENCRYPTION.toStringUtf8());
         }
-        throw new IOException(
-                "proxies encrypt this cluster's values, and this endpoint is not one of them: give a proxy in --endpoints");
     }
 }

@@ -24,8 +24,10 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -33,6 +35,7 @@ import org.jspecify.annotations.Nullable;
 public final class SavedValues implements AutoCloseable {
     private final @Nullable Path config;
     private final @Nullable Path pluginDir;
+    private final boolean withProxyValues;
     private @Nullable KeyEncryptionService service;
     private @Nullable KeyringEditor keys;
 
@@ -46,22 +49,32 @@ public final class SavedValues implements AutoCloseable {
 
     private @Nullable ProxyDecryption proxies;
 
-    /** The key service is opened when the first value needs it. */
-    public SavedValues(@Nullable Path encryptionConfig, @Nullable Path pluginDir) {
+    /** Keys that could not be unwrapped: each attempt may wait for a timeout. */
+    private final Map<CiphertextHeader, String> unavailable = new HashMap<>();
+
+    /**
+     * Opens the key service when the first value needs it.
+     *
+     * @param withProxyValues false if the target might store in clear what proxies had encrypted
+     */
+    public SavedValues(@Nullable Path encryptionConfig, @Nullable Path pluginDir, boolean withProxyValues) {
         this.config = encryptionConfig;
         this.pluginDir = pluginDir;
+        this.withProxyValues = withProxyValues;
     }
 
     /** Takes any row, so that the proxies' keyring is known when a later file needs it. */
     void notice(KeyValue row) {
         if (row.getKey().equals(ProxyKeys.ENCRYPTION) && !row.getValue().isEmpty() && proxyStates.add(row.getValue())) {
             proxies = null;
+            unavailable.clear();
         }
     }
 
     /** A value that cannot be decrypted stays as it is, with the reason: other keys can be restored without it. */
     Row decrypt(SavedState from, KeyValue row, @Nullable Instant savedAt) throws IOException {
-        if (CiphertextHeader.of(row.getValue()) == null) {
+        CiphertextHeader header = CiphertextHeader.of(row.getValue());
+        if (header == null) {
             return new Row(row, "", savedAt);
         }
         if (config == null) {
@@ -69,20 +82,35 @@ public final class SavedValues implements AutoCloseable {
         }
         KeyringEditor editor = keys(config);
         enter(from);
-        try {
-            if (member == null) {
-                member = StateDecryption.of(state, editor);
-            }
-            KeyValue plain = KeyValue.parseFrom(member.decrypt(row.toByteArray()));
-            return new Row(
-                    CiphertextHeader.of(plain.getValue()) == null
-                            ? plain
-                            : proxies(from, editor).decrypt(plain),
-                    "",
-                    savedAt);
-        } catch (IOException e) {
-            return new Row(row, "it cannot be decrypted: " + e.getMessage(), savedAt);
+        String failure = unavailable.get(header);
+        if (failure != null) {
+            return new Row(row, failure, savedAt);
         }
+        try {
+            return new Row(plain(from, row, editor), "", savedAt);
+        } catch (IOException e) {
+            failure = "it cannot be decrypted: " + e.getMessage();
+            if (e.getCause() instanceof KeyServiceException) {
+                unavailable.put(header, failure);
+            }
+            return new Row(row, failure, savedAt);
+        }
+    }
+
+    private KeyValue plain(SavedState from, KeyValue row, KeyringEditor editor) throws IOException {
+        if (member == null) {
+            member = StateDecryption.of(state, editor);
+        }
+        KeyValue plain = KeyValue.parseFrom(member.decrypt(row.toByteArray()));
+        if (CiphertextHeader.of(plain.getValue()) == null) {
+            return plain;
+        }
+        if (!withProxyValues) {
+            throw new IOException(
+                    "this endpoint might store it in clear. Connect to a proxy, or as a user who may read "
+                            + ProxyKeys.ENCRYPTION.toStringUtf8());
+        }
+        return proxies(from, editor).decrypt(plain);
     }
 
     /** Each file has the keyring of its own rows, whatever was rotated since. */
@@ -91,8 +119,11 @@ public final class SavedValues implements AutoCloseable {
             file = next;
             searchedFile = false;
             EncryptionState nextState = next.encryption();
-            member = nextState.equals(state) ? member : null;
-            state = nextState;
+            if (!nextState.equals(state)) {
+                state = nextState;
+                member = null;
+                unavailable.clear();
+            }
         }
     }
 

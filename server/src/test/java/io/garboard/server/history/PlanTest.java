@@ -7,10 +7,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.garboard.core.service.UndeleteMark;
 import io.garboard.server.encryption.MemberUnderTest;
 import io.garboard.undelete.cluster.LiveCluster;
-import io.garboard.undelete.history.MemberSegment;
 import io.garboard.undelete.history.PastState;
 import io.garboard.undelete.history.Point;
 import io.garboard.undelete.history.Search;
+import io.garboard.undelete.history.Segment;
 import io.garboard.undelete.history.Sources;
 import io.garboard.undelete.history.Spool;
 import io.garboard.undelete.names.Resources;
@@ -85,11 +85,7 @@ class PlanTest {
     }
 
     private PastState past(Selection selection) throws IOException {
-        return Search.run(
-                new Sources(new MemberSegment(store.cluster()), List::of),
-                selection,
-                new Point.AtRevision(before),
-                spool);
+        return Search.run(new Sources(store.cluster(), true, List::of), selection, new Point.AtRevision(before), spool);
     }
 
     private List<Step> plan(Selection selection, boolean overwrite, String... keys) throws IOException {
@@ -249,7 +245,7 @@ class PlanTest {
     }
 
     @Test
-    void overwritingSparesNewClaimsAndChangesMadeAfterThePlan() throws IOException {
+    void overwritingSparesNewClaimsNewOwnersAndChangesMadeAfterThePlan() throws IOException {
         for (String key : List.of(
                 "configmaps/shop/edited",
                 "configmaps/shop/busy",
@@ -279,12 +275,90 @@ class PlanTest {
 
         assertThat(done)
                 .containsEntry("configmaps/shop/edited", "OVERWRITE")
-                .containsEntry("configmaps/shop/stuck", "OVERWRITE")
-                .containsEntry("replicasets/shop/web", "CREATE");
+                .containsEntry("configmaps/shop/stuck", "OVERWRITE");
+        assertThat(done.get("deployments/shop/web")).startsWith("BLOCKED it was created again");
         assertThat(done.get("configmaps/shop/busy")).startsWith("BLOCKED it has changed");
         assertThat(done.get("persistentvolumeclaims/shop/data")).startsWith("BLOCKED it was created again");
         assertThat(store.all().get("configmaps/shop/busy").getValue().toStringUtf8())
                 .contains("\"n\":2");
+    }
+
+    @Test
+    void aVolumeIsNotRestoredForItsStorageToBeReclaimed() throws IOException {
+        String claim = "persistentvolumeclaims/shop/data";
+        put(claim, "", ",'spec':{'volumeName':'v'}");
+        put(
+                "persistentvolumes/v",
+                "",
+                ",'spec':{'persistentVolumeReclaimPolicy':'Delete','claimRef':{'namespace':'shop','name':'data','uid':'"
+                        + claim + "'}}");
+        before = store.delete(claim, "persistentvolumes/v") - 1;
+
+        assertThat(write(plan(select("pv/v"), false)).get("persistentvolumes/v"))
+                .startsWith("BLOCKED " + claim + " is missing");
+        assertThat(write(plan(Selection.ofRange(Store.REGISTRY, Store.REGISTRY.directory()), false)))
+                .containsEntry(claim, "CREATE");
+        assertThat(transactions).containsExactly(claim, "persistentvolumes/v");
+        put("persistentvolumes/v", "", ",'spec':{'claimRef':{'uid':'other'}}");
+        assertThat(write(plan(select("pv/v"), true)).get("persistentvolumes/v"))
+                .startsWith("BLOCKED it is bound to another claim");
+    }
+
+    @Test
+    void aClaimThatCannotBeRestoredFailsTheRun() throws IOException {
+        put("persistentvolumeclaims/shop/raced", "", "");
+        put("persistentvolumeclaims/shop/stuck", TERMINATING, "");
+        deleteShop();
+        List<Step> plan = plan(SHOP, false);
+        store.put("persistentvolumeclaims/shop/raced", Store.object("Thing", "new", "", ""));
+
+        assertThat(write(plan))
+                .hasEntrySatisfying("persistentvolumeclaims/shop/raced", text -> assertThat(text)
+                        .startsWith("BLOCKED it was created meanwhile"))
+                .hasEntrySatisfying("persistentvolumeclaims/shop/stuck", text -> assertThat(text)
+                        .startsWith("BLOCKED its deletion began earlier"));
+    }
+
+    @Test
+    void aSnapshotAloneGivesTheStateBeforeADeletionInsideItOrAfterIt(@TempDir Path directory) throws Exception {
+        Selection maps = select("configmaps");
+        put("configmaps/shop/a", "", "");
+        put("configmaps/shop/b", "", "");
+        long deletion = store.delete("configmaps/shop/a");
+        Segment snapshot = new SnapshotSegment(
+                store.snapshot(directory.resolve("saved.db")), false, new SavedValues(null, null, true));
+        Sources sources = new Sources(store.cluster(), false, () -> List.of(snapshot));
+
+        assertThat(Search.run(sources, maps, new Point.BeforeDeletion(), spool).revision())
+                .isEqualTo(deletion - 1);
+        assertThat(Search.run(sources, SHOP, new Point.BeforeDeletion(), spool).revision())
+                .isEqualTo(deletion);
+        store.delete("configmaps/shop/b");
+        assertThat(Search.run(sources, maps, new Point.BeforeDeletion(), spool).revision())
+                .isEqualTo(deletion);
+        put("configmaps/shop/b", "", "");
+        assertThat(Search.run(sources, maps, new Point.BeforeDeletion(), spool).warning())
+                .contains("the deletion is not in");
+    }
+
+    @Test
+    void aStateThatMayNotBeMeantComesWithAWarning() throws IOException {
+        put("configmaps/shop/a", "", "");
+        put("configmaps/shop/b", "", "");
+        store.renewLease(Instant.EPOCH);
+        store.delete("configmaps/shop/a");
+        store.delete("configmaps/shop/b");
+        Sources sources = new Sources(store.cluster(), true, List::of);
+
+        assertThat(Search.run(sources, select("cm"), new Point.BeforeDeletion(), spool)
+                        .warning())
+                .contains("only the last of several");
+        assertThat(Search.run(sources, SHOP, new Point.AtTime(Instant.EPOCH.plusSeconds(10)), spool)
+                        .warning())
+                .isEmpty();
+        assertThat(Search.run(sources, SHOP, new Point.AtTime(Instant.EPOCH.plusSeconds(100)), spool)
+                        .warning())
+                .contains("this state is from 1970");
     }
 
     @Test
@@ -352,9 +426,9 @@ class PlanTest {
     void anEncryptedNamespaceHidesTheStartOfItsDeletion() throws IOException {
         store.put("namespaces/shop", "k8s:enc:aescbc:v1:key1:\1");
         deleteShop();
-        Sources sources = new Sources(new MemberSegment(store.cluster()), List::of);
+        Sources sources = new Sources(store.cluster(), true, List::of);
 
-        assertThatThrownBy(() -> Search.run(sources, SHOP, new Point.BeforeDeletion(Instant.MIN), spool))
+        assertThatThrownBy(() -> Search.run(sources, SHOP, new Point.BeforeDeletion(), spool))
                 .hasMessageContaining("--to-revision");
     }
 }

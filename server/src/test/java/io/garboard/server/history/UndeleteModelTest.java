@@ -11,7 +11,6 @@ import io.garboard.undelete.cluster.KeyRange;
 import io.garboard.undelete.cluster.LiveCluster;
 import io.garboard.undelete.history.Change;
 import io.garboard.undelete.history.ChangeLog;
-import io.garboard.undelete.history.MemberSegment;
 import io.garboard.undelete.history.PastState;
 import io.garboard.undelete.history.Point;
 import io.garboard.undelete.history.Search;
@@ -107,7 +106,7 @@ class UndeleteModelTest {
                 "{keyService: {provider: local, keyFile: " + directory.resolve("kek")
                         + "}, prefixes: [/registry/secrets/]}");
         try (MemberUnderTest member = MemberUnderTest.encrypted(directory, "/registry/secrets/");
-                SavedValues values = new SavedValues(config, null);
+                SavedValues values = new SavedValues(config, null, true);
                 Spool spool = new Spool(directory, 1 << 30)) {
             store = new Store(member.member);
             record(
@@ -225,7 +224,7 @@ class UndeleteModelTest {
     }
 
     private Sources sources() {
-        return new Sources(new MemberSegment(store.cluster()), () -> snapshots);
+        return new Sources(store.cluster(), true, () -> snapshots);
     }
 
     private static Query namespace(String name) {
@@ -251,13 +250,12 @@ class UndeleteModelTest {
         long revision = random.nextLong(1, states.lastKey() + 3);
         Instant time = EPOCH.plusSeconds(random.nextInt(-2, 2 * renewals.size() + 2));
         Point point = any(List.of(
-                new Point.BeforeDeletion(Instant.MIN),
+                new Point.BeforeDeletion(),
                 new Point.AtRevision(revision),
-                withGaps ? new Point.BeforeDeletion(Instant.MIN) : new Point.AtTime(time)));
+                withGaps ? new Point.BeforeDeletion() : new Point.AtTime(time)));
         long expected;
         if (point instanceof Point.AtRevision) {
-            expected =
-                    spans.stream().anyMatch(span -> span.first() <= revision && revision <= span.last()) ? revision : 0;
+            expected = isKnown(revision, query) ? revision : 0;
         } else if (point instanceof Point.AtTime) {
             expected = renewals.floorKey(time) == null
                     ? 0
@@ -282,7 +280,7 @@ class UndeleteModelTest {
                 .filter(span -> span.first() <= expected && expected <= span.last())
                 .mapToLong(Span::first)
                 .max()
-                .orElseThrow();
+                .orElse(0);
         for (Map.Entry<ByteString, PastState.Key> key : past.keys().entrySet()) {
             Live live = states.get(expected).get(Store.path(key.getKey()));
             assertThat(key.getValue().terminating()).as(what).isEqualTo(!live.isIntact());
@@ -315,8 +313,26 @@ class UndeleteModelTest {
         Map<String, Live> state = states.get(revision);
         return state.keySet().stream()
                 .filter(query.anchors())
-                .filter(key -> state.get(key).isIntact())
+                .map(state::get)
+                .filter(Live::isIntact)
+                .map(Live::uid)
                 .toList();
+    }
+
+    /** One key is also known at a compacted revision if the oldest source after it still has the same version. */
+    private boolean isKnown(long revision, Query query) {
+        if (spans.stream().anyMatch(span -> span.first() <= revision && revision <= span.last())) {
+            return true;
+        }
+        ByteString key =
+                query.selection().withContents() ? null : query.selection().anchor();
+        Live live = key == null ? null : states.getOrDefault(revision, Map.of()).get(Store.path(key));
+        long next = spans.stream()
+                .mapToLong(Span::first)
+                .filter(first -> first > revision)
+                .min()
+                .orElse(revision);
+        return live != null && live.isIntact() && live.equals(states.get(next).get(Store.path(key)));
     }
 
     /** Overlapping segments list each deletion once. */
@@ -377,7 +393,7 @@ class UndeleteModelTest {
                     throw new Killed();
                 }
             });
-            PastState past = Search.run(sources(), query.selection(), new Point.BeforeDeletion(Instant.MIN), spool);
+            PastState past = Search.run(sources(), query.selection(), new Point.BeforeDeletion(), spool);
             assertThat(past.revision()).isEqualTo(before);
             List<Step> plan = new Planner(cluster, query.selection(), past, spool, new Planner.Options(false, Set.of()))
                     .plan(done -> {});

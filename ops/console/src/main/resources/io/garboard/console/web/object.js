@@ -52,11 +52,14 @@ function shown(key, { resource, namespace, name, secret, versions = [] }) {
   if (!versions.length) {
     return [
       html('p', {}, 'Object not found. Enter its full key, as in /registry/pods/default/web-0.'),
-      html('p', {}, 'If it was deleted, this brings it back: ', html('code', {}, `garboard undelete --key=${quoted(key)}`)),
+      html('p', {}, 'If it was deleted, this brings that one key back: ', html('code', {}, `garboard undelete --key=${quoted(key)}`)),
     ];
   }
   const path = [resource, namespace, name].filter(Boolean).join('/');
-  const target = key.startsWith('/registry/') && /^[a-z][\w.-]*(\/[\w.:-]+){1,2}$/.test(path) ? path : `--key=${quoted(key)}`;
+  // By name, a namespace or a definition would bring all its objects back to that revision too.
+  const byName =
+    key.startsWith('/registry/') && /^(?!namespaces\/|customresourcedefinitions\.)[a-z][\w.-]*(\/[\w.:-]+){1,2}$/.test(path);
+  const target = byName ? path : `--key=${quoted(key)}`;
   const restoring = ({ revision }) =>
     html(
       'p',

@@ -57,8 +57,8 @@ public final class ChangeLog implements Segment.Listener {
         for (Segment segment : Lists.reverse(sources.savedSince(since))) {
             segment.scan(selection, log);
         }
-        if (sources.member() != null) {
-            sources.member().scan(selection, log);
+        if (sources.withMember()) {
+            new MemberSegment(sources.cluster()).scan(selection, log);
         }
     }
 
@@ -174,7 +174,7 @@ public final class ChangeLog implements Segment.Listener {
                 type,
                 exact.orElse(estimate),
                 exact.isPresent(),
-                manager.text("manager"),
+                exact.isPresent() ? manager.text("manager") : "",
                 details,
                 value);
     }

@@ -14,14 +14,14 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 
 /** The history that the live cluster has not compacted yet. */
-public final class MemberSegment implements Segment {
+final class MemberSegment implements Segment {
     /** These send a progress notification ahead of events, which would hide the newest changes. */
     private static final Pattern EARLY_PROGRESS =
             Pattern.compile("3\\.([0-3]\\.\\d+|4\\.([12]?\\d|30)|5\\.(\\d|1[0-2]))");
 
     private final LiveCluster cluster;
 
-    public MemberSegment(LiveCluster cluster) {
+    MemberSegment(LiveCluster cluster) {
         this.cluster = cluster;
     }
 

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param time the last one known at that revision
  * @param source the name of the segment
- * @param warning empty unless later changes may be missing
+ * @param warning empty unless the user may have meant another state
  */
 public record PastState(
         long revision, @Nullable Instant time, String source, String warning, NavigableMap<ByteString, Key> keys) {

@@ -4,12 +4,8 @@ import java.time.Instant;
 
 /** The moment whose state is restored. */
 public sealed interface Point {
-    /**
-     * Just before the selection's most recent deletion began.
-     *
-     * @param since how far back backups are searched
-     */
-    record BeforeDeletion(Instant since) implements Point {}
+    /** Just before the selection's most recent deletion began. */
+    record BeforeDeletion() implements Point {}
 
     record AtRevision(long revision) implements Point {}
 

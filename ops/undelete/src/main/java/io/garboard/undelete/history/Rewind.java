@@ -5,11 +5,12 @@ import io.garboard.kubernetes.KubernetesObject;
 import io.garboard.undelete.cluster.KeyRange;
 import io.garboard.undelete.names.Selection;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.Set;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -21,22 +22,25 @@ import org.jspecify.annotations.Nullable;
 final class Rewind implements Segment.Listener {
     private static final PastState.Key ABSENT = new PastState.Key(null, false, false);
 
+    private static final Duration TIME_TOLERANCE = Duration.ofMinutes(1);
+
     private final Selection selection;
     private final Point point;
-    private final long lastNeeded;
     private final Spool spool;
 
     private final Map<ByteString, PastState.Key> current = new HashMap<>();
     private Map<ByteString, PastState.Key> beforeRevision = new HashMap<>();
     private Map<ByteString, PastState.Key> atCut = new HashMap<>();
-    private @Nullable Set<ByteString> anchorsAtStart;
+    private @Nullable Map<ByteString, Long> anchorsAtStart;
 
+    private long lastNeeded;
     private long start;
     private long revision;
     private @Nullable Instant time;
     private long cut;
     private @Nullable Instant cutTime;
     private boolean cutIsLate;
+    private boolean hasEarlierCut;
     private long end = Long.MAX_VALUE;
     private boolean done;
 
@@ -51,6 +55,10 @@ final class Rewind implements Segment.Listener {
     @Override
     public void start(long first) {
         start = first;
+        // A single key may be unchanged since a compacted revision.
+        if (point instanceof Point.AtRevision && selection.anchor() != null && !selection.withContents()) {
+            lastNeeded = Math.max(lastNeeded, first);
+        }
         done = first > lastNeeded;
     }
 
@@ -82,6 +90,7 @@ final class Rewind implements Segment.Listener {
                 && selection.isAnchor(key)
                 && isIntact(old)
                 && !isIntact(next)) {
+            hasEarlierCut = cut > 0;
             cutAt(revision - 1, new HashMap<>(beforeRevision));
             cutIsLate = selection.withContents() && !old.decoded();
         }
@@ -150,30 +159,49 @@ final class Rewind implements Segment.Listener {
     }
 
     /** The intact anchors in the initial state. */
-    Set<ByteString> anchorsAtStart() {
+    Map<ByteString, Long> anchorsAtStart() {
         if (anchorsAtStart == null) {
             anchorsAtStart = anchors();
         }
         return anchorsAtStart;
     }
 
-    /** The intact anchors in the state that was reached. */
-    Set<ByteString> anchors() {
+    /** The intact anchors in the state that was reached, with their create revisions. */
+    Map<ByteString, Long> anchors() {
         return current.entrySet().stream()
                 .filter(entry -> selection.isAnchor(entry.getKey()) && isIntact(entry.getValue()))
-                .map(Map.Entry::getKey)
-                .collect(Collectors.toSet());
+                .collect(Collectors.toMap(Map.Entry::getKey, entry -> Objects.requireNonNull(
+                                entry.getValue().version())
+                        .createRevision()));
     }
 
     /** The state at the point; null if the segment does not have it. */
     @Nullable
     PastState found(Segment segment) {
         if (point instanceof Point.AtRevision wanted) {
-            return start <= wanted.revision() && wanted.revision() <= end
-                    ? state(wanted.revision(), time, Map.of(), segment, "")
-                    : null;
+            long at = wanted.revision();
+            if (at < start) {
+                return isUnchangedSince(at) ? state(at, null, Map.of(), segment, "") : null;
+            }
+            return at <= end ? state(at, time, Map.of(), segment, "") : null;
         }
-        return cut == 0 ? null : state(cut, cutTime, atCut, segment, "");
+        return cut == 0 ? null : state(cut, cutTime, atCut, segment, warning());
+    }
+
+    private boolean isUnchangedSince(long at) {
+        PastState.Key key = selection.anchor() == null ? ABSENT : current.getOrDefault(selection.anchor(), ABSENT);
+        return key.version() != null && !key.terminating() && key.version().revision() <= at;
+    }
+
+    private String warning() {
+        if (point instanceof Point.AtTime wanted
+                && cutTime != null
+                && cutTime.plus(TIME_TOLERANCE).isBefore(wanted.time())) {
+            return "this state is from " + cutTime + ": no later revision is known to be from before " + wanted.time();
+        }
+        return hasEarlierCut && selection.anchor() == null
+                ? "this undoes only the last of several deletions. For all, give a --to-revision from garboard history --deleted"
+                : "";
     }
 
     PastState last(Segment segment, String warning) {

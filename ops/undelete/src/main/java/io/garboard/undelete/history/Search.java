@@ -2,11 +2,13 @@ package io.garboard.undelete.history;
 
 import com.google.protobuf.ByteString;
 import io.garboard.core.error.EtcdError;
+import io.garboard.etcd.mvcc.KeyValue;
+import io.garboard.kubernetes.KubernetesObject;
 import io.garboard.undelete.cluster.LiveCluster;
 import io.garboard.undelete.names.Selection;
 import java.io.IOException;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Goes back through the segments, from the member's own history on, until one has the wanted state. */
@@ -18,10 +20,11 @@ public final class Search {
     private final Point point;
     private final Spool spool;
 
-    /** The oldest revision that has been searched, and the intact anchors at that revision. */
+    /** The oldest revision that has been searched. */
     private long reached = Long.MAX_VALUE;
 
-    private Set<ByteString> anchorsReached = Set.of();
+    /** The intact anchors at that revision, with their create revisions. Null stands for the live cluster. */
+    private @Nullable Map<ByteString, Long> anchorsReached;
 
     private Search(Sources sources, Selection selection, Point point, Spool spool) {
         this.sources = sources;
@@ -36,43 +39,84 @@ public final class Search {
     }
 
     private PastState run() throws IOException {
-        PastState state = sources.member() == null ? null : search(sources.member());
-        if (state != null) {
-            return state;
+        PastState state = null;
+        if (sources.withMember()) {
+            Segment member = new MemberSegment(sources.cluster());
+            state = advance(member, scan(member));
         }
-        for (Segment segment : candidates()) {
-            state = search(segment);
-            if (state != null) {
-                return state;
-            }
+        if (state == null) {
+            state = point instanceof Point.BeforeDeletion ? searchDeletion() : searchPoint();
         }
-        throw new IOException(notFound());
+        if (state == null) {
+            throw new IOException(notFound());
+        }
+        return state;
     }
 
-    private List<Segment> candidates() throws IOException {
-        if (point instanceof Point.BeforeDeletion deletion) {
-            return sources.savedSince(deletion.since());
-        }
+    private @Nullable PastState searchPoint() throws IOException {
         List<Segment> segments = point instanceof Point.AtTime at
                 ? sources.savedSince(at.time())
                 : sources.saved().segments().stream()
                         .filter(segment -> segment.bounds().lastRevision() >= ((Point.AtRevision) point).revision())
                         .toList();
+        if (segments.isEmpty()) {
+            return null;
+        }
         // The oldest is the one that starts before the point.
-        return segments.subList(Math.max(0, segments.size() - 1), segments.size());
+        Segment segment = segments.get(segments.size() - 1);
+        return scan(segment).found(segment);
     }
 
-    private @Nullable PastState search(Segment segment) throws IOException {
-        Rewind rewind = scan(segment);
-        if (point instanceof Point.BeforeDeletion
-                && !segment.equals(sources.member())
-                && rewind.lastRevision() < reached
-                && !anchorsReached.containsAll(rewind.anchors())) {
-            return rewind.last(
-                    segment,
-                    "the deletion is not in " + segment.name() + ", so changes after revision " + rewind.lastRevision()
-                            + " are not restored");
+    private @Nullable PastState searchDeletion() throws IOException {
+        List<Segment> segments = sources.saved().segments();
+        PastState newest = null;
+        for (int i = 0; i < segments.size(); i++) {
+            Segment segment = segments.get(i);
+            if (i + 1 < segments.size() && segments.get(i + 1).bounds().lastRevision() >= anchorCreated()) {
+                continue;
+            }
+            Rewind rewind = scan(segment);
+            if (rewind.lastRevision() < reached && !surviveGap(rewind.anchors())) {
+                return rewind.last(
+                        segment,
+                        "the deletion is not in " + segment.name() + ", so changes after revision "
+                                + rewind.lastRevision() + " are not restored");
+            }
+            PastState state = advance(segment, rewind);
+            if (state != null) {
+                return state;
+            }
+            if (i == 0 && !sources.withMember() && !rewind.anchors().isEmpty()) {
+                newest = rewind.last(segment, "");
+            }
         }
+        // Whoever names a snapshot or timeline wants its state, even if the anchor itself was never deleted.
+        return newest;
+    }
+
+    /** No deletion of an existing anchor can follow its creation. */
+    private long anchorCreated() {
+        return anchorsReached == null || selection.anchor() == null
+                ? Long.MAX_VALUE
+                : anchorsReached.getOrDefault(selection.anchor(), Long.MAX_VALUE);
+    }
+
+    private boolean surviveGap(Map<ByteString, Long> anchors) throws IOException {
+        if (anchorsReached != null) {
+            return anchorsReached.entrySet().containsAll(anchors.entrySet());
+        }
+        for (Map.Entry<ByteString, Long> anchor : anchors.entrySet()) {
+            KeyValue live = sources.cluster().get(anchor.getKey());
+            if (live == null
+                    || live.getCreateRevision() != anchor.getValue()
+                    || KubernetesObject.headOf(live.getValue()).isTerminating()) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private @Nullable PastState advance(Segment segment, Rewind rewind) throws IOException {
         if (rewind.isCutLate()) {
             throw new IOException(
                     selection.name() + " is encrypted, so the start of its deletion is unknown. Find the first"

@@ -1,17 +1,17 @@
 package io.garboard.undelete.history;
 
+import io.garboard.undelete.cluster.LiveCluster;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Where history is read from.
  *
- * @param member null if the saved segments need not be of the live cluster's history
+ * @param withMember false if the saved segments need not be of the live cluster's history, which is then not read
  */
-public record Sources(@Nullable Segment member, Saved saved) {
+public record Sources(LiveCluster cluster, boolean withMember, Saved saved) {
 
     /** Opened only when needed, so that the last minutes can be read while the backup store is down. */
     public interface Saved {

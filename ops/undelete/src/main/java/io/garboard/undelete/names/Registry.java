@@ -57,9 +57,4 @@ public final class Registry {
         }
         return known.resource() + "/" + (known.namespace().isEmpty() ? "" : known.namespace() + "/") + known.name();
     }
-
-    /** Whether the resource of a {@link KubernetesKey} needs a CustomResourceDefinition. */
-    public static boolean isCustom(String resource) {
-        return resource.contains(".") && Resource.BUILT_IN.stream().noneMatch(known -> known.isCalled(resource));
-    }
 }

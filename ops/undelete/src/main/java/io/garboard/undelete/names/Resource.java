@@ -1,10 +1,12 @@
 package io.garboard.undelete.names;
 
 import com.google.common.base.Splitter;
+import io.garboard.core.service.KubernetesKey;
 import io.garboard.kubernetes.KubernetesObject;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -17,6 +19,16 @@ import java.util.stream.Stream;
 public record Resource(
         String plural, String group, String kind, boolean namespaced, String directory, List<String> aliases) {
     public static final String DEFINITIONS = "customresourcedefinitions.apiextensions.k8s.io";
+
+    private static final Set<String> WORKLOADS = Set.of(
+            "cronjobs",
+            "daemonsets",
+            "deployments",
+            "jobs",
+            "pods",
+            "replicasets",
+            "replicationcontrollers",
+            "statefulsets");
 
     /** Directories that are not named after the resource. */
     private static final Map<String, String> DIRECTORIES = Map.of(
@@ -73,6 +85,16 @@ public record Resource(
                 scope.equals("namespaced"),
                 DIRECTORIES.getOrDefault(plural, plural),
                 names.subList(1, names.size()));
+    }
+
+    /** Whether the resource of a {@link KubernetesKey} needs a CustomResourceDefinition. */
+    public static boolean isCustom(String resource) {
+        return resource.contains(".") && BUILT_IN.stream().noneMatch(known -> known.isCalled(resource));
+    }
+
+    /** Whether such an object makes something run, or may have a controller that creates other objects. */
+    public static boolean isWorkload(String resource) {
+        return WORKLOADS.contains(resource) || isCustom(resource);
     }
 
     static Resource definedBy(KubernetesObject definition) {

@@ -84,6 +84,13 @@ public final class PlanWriter {
         if ((live == null ? 0 : live.getModRevision()) == step.requireWrite().liveRevision()) {
             return lose(step, Action.BLOCKED, "its namespace, definition or owner is gone: run the command again");
         }
+        if (step.action() == Action.CREATE
+                && registry.parse(step.key()).resource().equals("persistentvolumeclaims")) {
+            return lose(
+                    step,
+                    Action.BLOCKED,
+                    "it was created meanwhile, with another volume: scale its workload to 0, and delete that claim");
+        }
         return step.action() == Action.CREATE
                 ? lose(step, Action.KEEP, "it was created meanwhile")
                 : lose(step, Action.BLOCKED, "it has changed since the plan was made: run the command again");

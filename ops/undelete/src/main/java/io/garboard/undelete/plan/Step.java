@@ -35,7 +35,7 @@ public record Step(
      * How a key is written.
      *
      * @param liveRevision the live key's mod revision when the plan was made; 0 if it was missing
-     * @param containers its namespace and definition, which must exist
+     * @param containers what must exist first: its namespace and definition, or a volume's claim
      * @param owners those that exist or are in the plan
      * @param rank among an owner's dependents; the highest is its current rollout
      * @param decoded whether its owners are known

@@ -22,16 +22,6 @@ final class WriteOrder {
     private static final Set<String> NAMESPACE_DEFAULTS =
             Set.of("serviceaccounts/default", "configmaps/kube-root-ca.crt");
 
-    private static final Set<String> WORKLOADS = Set.of(
-            "cronjobs",
-            "daemonsets",
-            "deployments",
-            "jobs",
-            "pods",
-            "replicasets",
-            "replicationcontrollers",
-            "statefulsets");
-
     /** Well within etcd's default limits for a transaction. */
     private static final int BATCH_KEYS = 8;
 
@@ -97,11 +87,7 @@ final class WriteOrder {
         if (first >= 0) {
             return first;
         }
-        return WORKLOADS.contains(resource)
-                        || Registry.isCustom(resource)
-                        || !step.requireWrite().decoded()
-                ? 4
-                : 3;
+        return Resource.isWorkload(resource) || !step.requireWrite().decoded() ? 4 : 3;
     }
 
     /** The unknown owners of an encrypted object were created before its last change. */

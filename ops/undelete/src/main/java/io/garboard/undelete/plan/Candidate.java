@@ -1,0 +1,41 @@
+package io.garboard.undelete.plan;
+
+import com.google.protobuf.ByteString;
+import io.garboard.core.service.KubernetesKey;
+import io.garboard.kubernetes.KubernetesObject;
+import io.garboard.undelete.names.Registry;
+import io.garboard.undelete.plan.Step.Action;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+
+/** A key that is about to be written, and what the checks have found. See {@link Step.Write} for the lists. */
+record Candidate(
+        ByteString key,
+        KubernetesKey name,
+        ByteString value,
+        KubernetesObject object,
+        List<ByteString> containers,
+        List<ByteString> owners,
+        Set<String> notes) {
+
+    Candidate(Registry registry, ByteString key, ByteString value) {
+        this(
+                key,
+                registry.parse(key),
+                value,
+                KubernetesObject.of(value),
+                new ArrayList<>(),
+                new ArrayList<>(),
+                new LinkedHashSet<>());
+    }
+
+    boolean is(String resource) {
+        return name.resource().equals(resource);
+    }
+
+    Step blocked(String why) {
+        return Step.of(key, Action.BLOCKED, why);
+    }
+}
