@@ -1,13 +1,15 @@
 package io.garboard.backup;
 
 import com.google.protobuf.ByteString;
-import io.garboard.bolt.BoltSource;
 import io.garboard.core.backup.Restore;
 import io.garboard.core.backup.SavedState;
+import io.garboard.core.wal.BulkFile;
 import io.garboard.spi.backup.BackupStore;
 import io.garboard.spi.backup.BackupStore.StoredFile;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Collections;
@@ -20,6 +22,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.Collectors;
 import java.util.zip.GZIPInputStream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,16 +35,22 @@ final class BackupDownload implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BackupDownload.class);
 
     private static final int AHEAD = 8;
+    private static final int SHA256_BYTES = 32;
 
     /** A file on its way. */
     private record Coming(BackupFile file, Future<Fetched> state) {}
 
-    private record Fetched(SavedState state, ByteString sha256) {}
+    record Fetched(SavedState state, ByteString sha256) {}
+
+    /** Opens a file from its unpacked content. Called by several threads at once. */
+    interface Opener {
+        Fetched open(String name, InputStream content) throws IOException;
+    }
 
     private final ChainCheck links = new ChainCheck();
 
     private final BackupStore store;
-    private final Unpacker unpacker;
+    private final Opener opener;
     private final Iterator<BackupFile> rest;
     private final int files;
     private final Map<String, Long> sizes;
@@ -49,9 +58,14 @@ final class BackupDownload implements AutoCloseable {
     private final ArrayDeque<Coming> ahead = new ArrayDeque<>();
     private final ExecutorService threads = Executors.newFixedThreadPool(AHEAD);
 
-    BackupDownload(BackupStore store, List<BackupFile> chain, Unpacker unpacker) throws IOException {
+    /** Begins; {@code work}: a directory for files that are being read. */
+    BackupDownload(BackupStore store, List<BackupFile> chain, Path work) throws IOException {
+        this(store, chain, (name, content) -> unpack(name, content, work));
+    }
+
+    BackupDownload(BackupStore store, List<BackupFile> chain, Opener opener) throws IOException {
+        this.opener = opener;
         this.store = store;
-        this.unpacker = unpacker;
         this.rest = chain.iterator();
         this.files = chain.size();
         this.sizes = store.list().stream().collect(Collectors.toMap(StoredFile::name, StoredFile::sizeBytes));
@@ -101,20 +115,49 @@ final class BackupDownload implements AutoCloseable {
         }
     }
 
-    /** Unpacks it, and opens that; the room that it takes is free again once it is closed. */
     private Fetched fetch(BackupFile file) throws IOException {
-        BoltSource local = null;
-        try {
-            try (InputStream stored = store.open(file.name());
-                    InputStream in = new GZIPInputStream(stored, 1 << 16)) {
-                local = unpacker.unpack(file.name(), in);
-            }
-            return new Fetched(SavedState.openPart(Path.of(file.name()), local), SavedState.trailer(local));
+        try (InputStream stored = store.open(file.name());
+                InputStream in = new GZIPInputStream(stored, 1 << 16)) {
+            return opener.open(file.name(), in);
+        } catch (NoSpaceException e) {
+            throw e;
         } catch (IOException e) {
-            if (local != null) {
-                local.close();
+            throw new UnreadableBackupException(file, e);
+        }
+    }
+
+    /** The fault is this machine's, so another backup file would not help. */
+    static final class NoSpaceException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        NoSpaceException(@Nullable String message, Exception cause) {
+            super(message, cause);
+        }
+    }
+
+    /** The room that the file takes is free again once it is closed. */
+    private static Fetched unpack(String name, InputStream content, Path work) throws IOException {
+        Path local = work.resolve(name);
+        try {
+            try (OutputStream out = BulkFile.newOutputStream(Files.createFile(local))) {
+                content.transferTo(out);
             }
-            throw e instanceof Unpacker.NoSpaceException ? e : new UnreadableBackupException(file, e);
+            ByteString sha256 = trailer(local);
+            return new Fetched(SavedState.openPart(local), sha256);
+        } catch (IOException e) {
+            if (Files.getFileStore(work).getUsableSpace() < 1 << 20) {
+                throw new NoSpaceException("no space to unpack " + name + " in " + work + ": free some and retry", e);
+            }
+            throw e;
+        } finally {
+            Files.deleteIfExists(local);
+        }
+    }
+
+    private static ByteString trailer(Path database) throws IOException {
+        try (InputStream in = Files.newInputStream(database)) {
+            in.skipNBytes(Files.size(database) - SHA256_BYTES);
+            return ByteString.readFrom(in);
         }
     }
 

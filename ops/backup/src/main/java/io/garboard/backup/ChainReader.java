@@ -67,7 +67,7 @@ public final class ChainReader {
                         .build())
                 .distinct()
                 .toList();
-        try (BackupDownload download = new BackupDownload(store, plan.chain(), Unpacker.in(work))) {
+        try (BackupDownload download = new BackupDownload(store, plan.chain(), work)) {
             Restore restore = new Restore(download.parts(), plan.revision(), RestoredEncryption::merge, replaced);
             var unused = restore.into(engine, bumpRevisions, left -> leftBytes.accept(left + download.leftBytes()));
             RestorePlan done = plan;
@@ -81,7 +81,7 @@ public final class ChainReader {
     /** Reads every row, and checks that the files and their keyrings fit together. Decrypts no value. */
     public Result verify(RestorePlan plan) throws IOException {
         Set<EncryptionState> states = new LinkedHashSet<>();
-        try (BackupDownload download = new BackupDownload(store, plan.chain(), Unpacker.in(work))) {
+        try (BackupDownload download = new BackupDownload(store, plan.chain(), work)) {
             for (BackupFile file : plan.chain()) {
                 try (SavedState state = download.next()) {
                     long revision = state.check().revision();

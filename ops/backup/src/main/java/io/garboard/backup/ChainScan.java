@@ -1,10 +1,15 @@
 package io.garboard.backup;
 
+import com.google.protobuf.ByteString;
+import io.garboard.bolt.BoltSieve;
 import io.garboard.core.backup.SavedState;
+import io.garboard.core.backup.SievedFile;
 import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 
 /** Reads backup files in order without restoring them. */
 public final class ChainScan {
@@ -15,6 +20,12 @@ public final class ChainScan {
     public interface Visitor {
         /** Takes a file; {@code leftBytes} is the stored size of those after it. */
         boolean visit(BackupFile file, SavedState state, long leftBytes) throws IOException;
+    }
+
+    /** Creates temporary files, which report their errors as {@link UncheckedIOException}. */
+    @FunctionalInterface
+    public interface Scratch {
+        BoltSieve.Storage create();
     }
 
     /** For each full backup, newest first: the chain from it up to the next one, as far as the store has it. */
@@ -38,13 +49,23 @@ public final class ChainScan {
      * Reads a span. If a file is unreadable and others lead to the same revision, it starts over with those, so the
      * visitor may see revisions twice.
      *
+     * @param wanted the keys whose rows the files must have; called by several threads
      * @return the plan that was read, with its warnings
      */
-    public static RestorePlan read(BackupStore store, RestorePlan span, Unpacker unpacker, Visitor visitor)
+    public static RestorePlan read(
+            BackupStore store, RestorePlan span, Predicate<ByteString> wanted, Scratch scratch, Visitor visitor)
             throws IOException {
+        BackupDownload.Opener opener = (name, content) -> {
+            try {
+                SievedFile file = SievedFile.read(name, content, wanted, scratch.create());
+                return new BackupDownload.Fetched(file.state(), file.sha256());
+            } catch (UncheckedIOException e) {
+                throw new BackupDownload.NoSpaceException(e.getMessage(), e);
+            }
+        };
         RestorePlan plan = span;
         while (true) {
-            try (BackupDownload download = new BackupDownload(store, plan.chain(), unpacker)) {
+            try (BackupDownload download = new BackupDownload(store, plan.chain(), opener)) {
                 for (BackupFile file : plan.chain()) {
                     try (SavedState state = download.next()) {
                         if (!visitor.visit(file, state, download.leftBytes())) {

@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
 import io.garboard.bolt.BoltFile;
-import io.garboard.bolt.BoltSource;
 import io.garboard.bolt.BoltWriter;
 import io.garboard.core.command.BackupLineage;
 import io.garboard.core.command.EncryptionState;
@@ -66,7 +65,7 @@ public final class SavedState implements Closeable {
     private final Path path;
     private final BoltFile database;
 
-    private SavedState(Path path, BoltFile database) {
+    SavedState(Path path, BoltFile database) {
         this.path = path;
         this.database = database;
     }
@@ -83,9 +82,7 @@ public final class SavedState implements Closeable {
         }
         ChangeFiles.refuseByName(path);
         if (!skipHash) {
-            try (BoltSource source = BoltSource.open(path)) {
-                checkDigest(path, source);
-            }
+            checkDigest(path);
         }
         SavedState state = new SavedState(path, BoltFile.open(path));
         try {
@@ -97,52 +94,38 @@ public final class SavedState implements Closeable {
         }
     }
 
-    /**
-     * Opens a file of a backup chain, which may be a change file, and compares it with its SHA-256.
-     *
-     * @param path for errors
-     * @param source closed with the result, or on failure
-     */
-    public static SavedState openPart(Path path, BoltSource source) throws IOException {
-        try {
-            checkDigest(path, source);
-        } catch (IOException | RuntimeException e) {
-            source.close();
-            throw e;
-        }
-        return new SavedState(path, BoltFile.open(path, source));
+    /** Opens a file of a backup chain, which may be a change file, and compares it with its SHA-256. */
+    public static SavedState openPart(Path path) throws IOException {
+        checkDigest(path);
+        return new SavedState(path, BoltFile.open(path));
     }
 
-    /** The SHA-256 that a file ends with. */
-    public static ByteString trailer(BoltSource source) throws IOException {
-        ByteBuffer digest = ByteBuffer.allocate(DIGEST_BYTES);
-        long start = source.size() - DIGEST_BYTES;
-        while (digest.hasRemaining() && source.read(digest, start + digest.position()) >= 0) {
-            // The rest of it.
-        }
-        return ByteString.copyFrom(digest.flip());
-    }
-
-    private static void checkDigest(Path path, BoltSource channel) throws IOException {
-        long left = channel.size() - DIGEST_BYTES;
-        if (left < 0 || channel.size() % PAGE_MULTIPLE != DIGEST_BYTES) {
-            throw new IOException(
-                    path + " has no hash at its end: it is truncated, or was copied from a data directory; in"
-                            + " that case use --skip-hash-check");
-        }
-        MessageDigest sha256 = PagePieces.sha256();
-        ByteBuffer buffer = ByteBuffer.allocate(PIECE_BYTES);
-        while (left > 0) {
-            buffer.clear().limit((int) Math.min(left, PIECE_BYTES));
-            int length = channel.read(buffer, channel.size() - DIGEST_BYTES - left);
-            if (length < 0) {
-                throw new IOException(path + " was truncated while being read");
+    private static void checkDigest(Path path) throws IOException {
+        try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
+            long left = channel.size() - DIGEST_BYTES;
+            if (left < 0 || channel.size() % PAGE_MULTIPLE != DIGEST_BYTES) {
+                throw new IOException(
+                        path + " has no hash at its end: it is truncated, or was copied from a data directory; in"
+                                + " that case use --skip-hash-check");
             }
-            sha256.update(buffer.flip());
-            left -= length;
-        }
-        if (!MessageDigest.isEqual(sha256.digest(), trailer(channel).toByteArray())) {
-            throw new IOException(path + " is corrupt: hash mismatch");
+            MessageDigest sha256 = PagePieces.sha256();
+            ByteBuffer buffer = ByteBuffer.allocate(PIECE_BYTES);
+            while (left > 0) {
+                buffer.clear().limit((int) Math.min(left, PIECE_BYTES));
+                int length = channel.read(buffer);
+                if (length < 0) {
+                    throw new IOException(path + " was truncated while being read");
+                }
+                sha256.update(buffer.flip());
+                left -= length;
+            }
+            ByteBuffer expected = ByteBuffer.allocate(DIGEST_BYTES);
+            while (expected.hasRemaining() && channel.read(expected) >= 0) {
+                // The rest of it.
+            }
+            if (!MessageDigest.isEqual(sha256.digest(), expected.array())) {
+                throw new IOException(path + " is corrupt: hash mismatch");
+            }
         }
     }
 

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import io.garboard.bolt.BoltSource;
 import io.garboard.bolt.BoltWriter;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.membership.ClusterMembership;
@@ -179,7 +178,7 @@ class SavedStateTest {
             Path file = save(after);
             parts.add(() -> {
                 assertThat(openFiles()).isLessThanOrEqualTo(1);
-                return SavedState.openPart(file, BoltSource.open(file));
+                return SavedState.openPart(file);
             });
         }
         InMemoryStorage restored = new InMemoryStorage();

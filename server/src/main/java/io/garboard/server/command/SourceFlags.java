@@ -45,10 +45,7 @@ final class SourceFlags implements AutoCloseable {
     @Option(names = "--plugin-dir", paramLabel = "DIR", description = BackupCommand.PLUGINS)
     private @Nullable Path pluginDir;
 
-    @Option(
-            names = "--temp-dir",
-            paramLabel = "DIR",
-            description = "For encrypted temporary files; needs room for an unpacked full backup. Default: /tmp.")
+    @Option(names = "--temp-dir", paramLabel = "DIR", description = "For encrypted temporary files. Default: /tmp.")
     private Path tempDir = Path.of(System.getProperty("java.io.tmpdir"));
 
     private @Nullable SavedValues values;
@@ -64,7 +61,7 @@ final class SourceFlags implements AutoCloseable {
         }
     }
 
-    Spool spool() throws IOException {
+    Spool spool() {
         return new Spool(tempDir, Runtime.getRuntime().maxMemory());
     }
 

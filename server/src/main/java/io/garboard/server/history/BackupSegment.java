@@ -2,21 +2,18 @@ package io.garboard.server.history;
 
 import io.garboard.backup.ChainScan;
 import io.garboard.backup.RestorePlan;
-import io.garboard.backup.Unpacker;
-import io.garboard.bolt.BoltSource;
+import io.garboard.bolt.BoltSieve;
 import io.garboard.spi.backup.BackupStore;
 import io.garboard.undelete.history.ScratchFile;
 import io.garboard.undelete.history.Segment;
 import io.garboard.undelete.names.Selection;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
 /** The history in a full backup and the change files up to the next one. */
 public record BackupSegment(BackupStore store, RestorePlan span, SavedValues values, Path tempDir, Observer observer)
         implements Segment {
-    private static final int PIECE_BYTES = 64 << 10;
 
     public interface Observer {
         void left(long bytes);
@@ -37,7 +34,7 @@ public record BackupSegment(BackupStore store, RestorePlan span, SavedValues val
     @Override
     public void scan(Selection selection, Listener listener) throws IOException {
         FileScan scan = new FileScan(selection, values, listener);
-        RestorePlan read = ChainScan.read(store, span, (name, content) -> unpack(content), (file, state, leftBytes) -> {
+        RestorePlan read = ChainScan.read(store, span, scan::isWanted, this::storage, (file, state, leftBytes) -> {
             scan.read(state, file);
             observer.left(leftBytes);
             return !listener.isDone();
@@ -48,20 +45,14 @@ public record BackupSegment(BackupStore store, RestorePlan span, SavedValues val
     }
 
     /** A store's encryption may be all that protects its Secrets, so they are not unpacked in clear. */
-    private BoltSource unpack(InputStream content) throws IOException {
+    private BoltSieve.Storage storage() {
         ScratchFile scratch = new ScratchFile(tempDir);
-        try {
-            byte[] piece = new byte[PIECE_BYTES];
-            for (int length = content.readNBytes(piece, 0, PIECE_BYTES);
-                    length > 0;
-                    length = content.readNBytes(piece, 0, PIECE_BYTES)) {
-                append(scratch, piece, length);
+        return new BoltSieve.Storage() {
+            @Override
+            public void append(byte[] bytes) {
+                scratch.append(bytes);
             }
-        } catch (IOException | RuntimeException e) {
-            scratch.close();
-            throw e;
-        }
-        return new BoltSource() {
+
             @Override
             public int read(ByteBuffer target, long position) throws IOException {
                 return scratch.read(target, position);
@@ -77,13 +68,5 @@ public record BackupSegment(BackupStore store, RestorePlan span, SavedValues val
                 scratch.close();
             }
         };
-    }
-
-    private static void append(ScratchFile scratch, byte[] piece, int length) throws IOException {
-        try {
-            scratch.append(piece, length);
-        } catch (IOException e) {
-            throw new Unpacker.NoSpaceException(String.valueOf(e.getMessage()), e);
-        }
     }
 }

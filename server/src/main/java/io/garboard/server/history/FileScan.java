@@ -36,7 +36,7 @@ final class FileScan {
             listener.start(oldest);
         }
         Instant savedAt = name == null || name.isFull() ? null : name.time();
-        long last = KeyHistory.scan(file, reached, this::isWanted, row -> {
+        long last = KeyHistory.scan(file, reached, key -> !listener.isDone() && isWanted(key), row -> {
             values.notice(row);
             if (selected.test(row.getKey())) {
                 listener.row(values.decrypt(file, row, savedAt));
@@ -51,9 +51,9 @@ final class FileScan {
         reached = Math.max(reached, last);
     }
 
-    private boolean isWanted(ByteString key) {
-        return !listener.isDone()
-                && (selected.test(key) || clock.range().contains(key) || key.equals(ProxyKeys.ENCRYPTION));
+    /** For any thread. */
+    boolean isWanted(ByteString key) {
+        return selected.test(key) || clock.range().contains(key) || key.equals(ProxyKeys.ENCRYPTION);
     }
 
     void end() throws IOException {

@@ -3,6 +3,7 @@ package io.garboard.undelete.history;
 import java.io.Closeable;
 import java.io.EOFException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -19,7 +20,7 @@ public final class ScratchFile implements Closeable {
     private static final int BLOCK_BYTES = 16;
 
     /** The JVM uses the processor's AES instructions only after thousands of calls, so calls are kept short. */
-    private static final int CALL_BYTES = 2048;
+    private static final int CALL_BYTES = 512;
 
     private final FileChannel file;
     private final SecretKey key;
@@ -29,7 +30,7 @@ public final class ScratchFile implements Closeable {
     private byte[] buffer = new byte[0];
     private long size;
 
-    public ScratchFile(Path directory) throws IOException {
+    public ScratchFile(Path directory) {
         this.directory = directory;
         try {
             key = KeyGenerator.getInstance("AES").generateKey();
@@ -50,8 +51,8 @@ public final class ScratchFile implements Closeable {
         }
     }
 
-    private static IOException unwritable(Path directory, IOException e) {
-        return new IOException(
+    private static UncheckedIOException unwritable(Path directory, IOException e) {
+        return new UncheckedIOException(
                 "cannot write a temporary file in " + directory + " (" + e + "): choose another --temp-dir", e);
     }
 
@@ -59,7 +60,8 @@ public final class ScratchFile implements Closeable {
         return size;
     }
 
-    public void append(byte[] bytes, int length) throws IOException {
+    public void append(byte[] bytes) {
+        int length = bytes.length;
         ByteBuffer encrypted = ByteBuffer.wrap(crypt(writing, bytes, length), 0, length);
         try {
             while (encrypted.hasRemaining()) {

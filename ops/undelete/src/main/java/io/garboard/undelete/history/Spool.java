@@ -21,7 +21,7 @@ public final class Spool implements Closeable {
      */
     public record Stored(long revision, long createRevision, long lease, long offset, int length, String unreadable) {}
 
-    public Spool(Path directory, long heapBytes) throws IOException {
+    public Spool(Path directory, long heapBytes) {
         file = new ScratchFile(directory);
         keysMax = heapBytes / HEAP_BYTES_PER_KEY;
     }
@@ -35,10 +35,10 @@ public final class Spool implements Closeable {
         }
     }
 
-    Stored add(Row row) throws IOException {
+    Stored add(Row row) {
         byte[] value = row.kv().getValue().toByteArray();
         long offset = file.size();
-        file.append(value, value.length);
+        file.append(value);
         return new Stored(
                 row.revision(),
                 row.kv().getCreateRevision(),

@@ -23,9 +23,8 @@ class ScratchFileTest {
         try (ScratchFile file = new ScratchFile(directory)) {
             for (int i = 0; i < 300; i++) {
                 byte[] piece = ("hunter" + i).repeat(random.nextInt(1, 700)).getBytes(StandardCharsets.UTF_8);
-                int length = random.nextInt(1, piece.length + 1);
-                file.append(piece, length);
-                model.write(piece, 0, length);
+                file.append(piece);
+                model.write(piece);
 
                 int position = random.nextInt(model.size());
                 ByteBuffer read = ByteBuffer.allocate(random.nextInt(1, 9000));

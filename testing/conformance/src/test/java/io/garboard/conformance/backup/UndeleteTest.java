@@ -97,7 +97,7 @@ class UndeleteTest {
                         ServerProcess.launch(ServerKind.firstUnderTest(), files.flag(), "--backup-config=" + config);
                 EtcdClient client = server.connect()) {
             Etcdctl etcdctl = new Etcdctl(server.endpoint());
-            Await.until(PATIENCE, server::logTail, () -> !backups(store, ".*_full_.*\\.gz.*")
+            Await.until(PATIENCE, server::logTail, () -> !backups(store, ".*_full_.*\\.aes")
                     .isEmpty());
             for (int i = 0; i < KEYS; i++) {
                 put(client, "/app/" + i, Secrets.NEEDLE + i);
@@ -105,11 +105,11 @@ class UndeleteTest {
             String expected = get(etcdctl, "--prefix", "/app/");
             etcdctl.insist("del", "--prefix", "/app/");
             long last = put(client, "/other", "1");
-            Await.until(PATIENCE, server::logTail, () -> !backups(store, ".*_r" + last + "_after.*\\.gz.*")
+            Await.until(PATIENCE, server::logTail, () -> !backups(store, ".*_r" + last + "_after.*\\.aes")
                     .isEmpty());
             etcdctl.insist("compact", Long.toString(last));
             run(0, List.of(), "backup", "now", "--endpoints", server.endpoint());
-            List<Path> fulls = backups(store, ".*_full_.*\\.gz.*");
+            List<Path> fulls = backups(store, ".*_full_.*\\.aes");
             Files.writeString(fulls.get(fulls.size() - 1), "corrupt");
             for (String command : List.of(
                     "user add root:r",
