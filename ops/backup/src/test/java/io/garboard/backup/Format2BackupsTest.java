@@ -3,9 +3,6 @@ package io.garboard.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.ByteString;
-import io.garboard.bolt.BoltSieve;
-import io.garboard.core.backup.KeyHistory;
 import io.garboard.core.backup.Restore;
 import io.garboard.core.service.Answers;
 import io.garboard.encryption.cipher.ValueCipher;
@@ -13,14 +10,11 @@ import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.spi.backup.BackupStore;
 import io.garboard.spi.storage.StorageFiles;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -76,45 +70,6 @@ class Format2BackupsTest {
                     .into(cluster.members.get(0).engine(), 0, left -> {});
         }
         cluster.members.get(0).bootstrapRestored();
-    }
-
-    @Test
-    void aScanFindsOneKeyAmongTheFiles() throws Exception {
-        ByteString wanted = ByteString.copyFromUtf8(SECRETS + 150);
-        Set<ByteString> found = new HashSet<>();
-        try (BackupStore store = open("rotate-dek")) {
-            RestorePlan span = ChainScan.spans(newest(store).history()).get(0);
-            ChainScan.read(store, span, wanted::equals, MemoryStorage::new, (file, state, left) -> {
-                KeyHistory.scan(state, 0, key -> true, row -> found.add(row.getKey()));
-                return true;
-            });
-        }
-
-        assertThat(found).contains(wanted).hasSizeLessThan(100);
-    }
-
-    private static final class MemoryStorage implements BoltSieve.Storage {
-        private ByteString bytes = ByteString.EMPTY;
-
-        @Override
-        public void append(byte[] more) {
-            bytes = bytes.concat(ByteString.copyFrom(more));
-        }
-
-        @Override
-        public int read(ByteBuffer target, long position) {
-            int length = target.remaining();
-            bytes.substring((int) position, (int) position + length).copyTo(target);
-            return length;
-        }
-
-        @Override
-        public long size() {
-            return bytes.size();
-        }
-
-        @Override
-        public void close() {}
     }
 
     private void start(String prefixes) throws Exception {

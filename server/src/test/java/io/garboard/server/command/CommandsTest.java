@@ -63,6 +63,25 @@ class CommandsTest {
     }
 
     @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            undelete                                                 | give one of
+            undelete -n shop --prefix /a                             | give one of
+            undelete -n shop --cert c.crt --key missing.key          | does not count as the certificate's key
+            undelete -n shop/../x                                    | --namespace: 'shop/../x'
+            undelete -n shop --to yesterday                          | --to: 'yesterday'
+            undelete -n shop --to-revision 0                         | above 0
+            undelete -n shop --to-revision 5 --to 2026-01-01T00:00:00Z | either --to or --to-revision
+            undelete -n shop -w json                                 | --yes or --dry-run
+            history -n shop --snapshot a --backup-config b           | either --snapshot or --backup-config
+            history -n shop --timeline 1                             | need --backup-config
+            history -n shop --since Tuesday                          | --since: 'Tuesday'
+            """)
+    void historyAndUndeleteCheckTheirFlagsBeforeTheyConnect(String line, String error) {
+        assertThat(run(line.split(" "))).isEqualTo(ExitCode.USAGE);
+        assertThat(err().lines().findFirst().orElseThrow()).contains(error);
+    }
+
+    @ParameterizedTest
     @ValueSource(strings = {"etcd", "garboard proxy"})
     void theHelpTextNamesEveryFlagThatIsTakenOnce(String program) {
         ServerHelp.print(program, new PrintStream(out, true, StandardCharsets.UTF_8));

@@ -1,0 +1,57 @@
+package io.garboard.backup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.garboard.bolt.BoltSieve;
+import io.garboard.core.backup.KeyHistory;
+import io.garboard.spi.backup.BackupStore;
+import java.nio.ByteBuffer;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+class ChainScanTest {
+
+    @Test
+    void findsOneKeyInBackupsOfFormat2() throws Exception {
+        ByteString wanted = ByteString.copyFromUtf8("/registry/secrets/150");
+        Set<ByteString> found = new HashSet<>();
+        try (BackupStore store =
+                new DirectoryStoreProvider().open(Map.of("path", "src/test/resources/format-2/encryption-on"))) {
+            RestorePlan span =
+                    ChainScan.spans(Catalog.read(store).heads().get(0)).get(0);
+            ChainScan.read(store, span, wanted::equals, MemoryStorage::new, (file, state, left) -> {
+                KeyHistory.scan(state, 0, key -> true, row -> found.add(row.getKey()));
+                return true;
+            });
+        }
+
+        assertThat(found).contains(wanted).hasSizeLessThan(100);
+    }
+
+    private static final class MemoryStorage implements BoltSieve.Storage {
+        private ByteString bytes = ByteString.EMPTY;
+
+        @Override
+        public void append(byte[] more) {
+            bytes = bytes.concat(ByteString.copyFrom(more));
+        }
+
+        @Override
+        public int read(ByteBuffer target, long position) {
+            int length = target.remaining();
+            bytes.substring((int) position, (int) position + length).copyTo(target);
+            return length;
+        }
+
+        @Override
+        public long size() {
+            return bytes.size();
+        }
+
+        @Override
+        public void close() {}
+    }
+}
