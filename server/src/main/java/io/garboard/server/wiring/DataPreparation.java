@@ -13,10 +13,15 @@ import io.garboard.server.launch.StartException;
 import io.garboard.server.logging.ErrorText;
 import io.garboard.server.plugin.BackendCatalog;
 import io.garboard.spi.storage.StateMachineStorageProvider;
+import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** What happens to a data directory before a member starts on it: an import from etcd, or a change of backend. */
 final class DataPreparation {
+    private static final Logger LOG = LoggerFactory.getLogger(DataPreparation.class);
+
     private DataPreparation() {}
 
     @FunctionalInterface
@@ -48,12 +53,7 @@ final class DataPreparation {
                 return new Prepared(data, current);
             }
             if (current != null && !current.name().equals(wanted.name())) {
-                DataDirectory locked = data;
-                change(
-                        config,
-                        warmUp,
-                        "converting the backend",
-                        () -> BackendChoice.convert(config, locked, current, wanted));
+                return new Prepared(data, convert(config, warmUp, data, current, wanted));
             }
             return new Prepared(data, wanted);
         } catch (IOException e) {
@@ -61,6 +61,32 @@ final class DataPreparation {
                 data.close();
             }
             throw new StartException(ErrorText.of(e), e);
+        }
+    }
+
+    /** Returns the backend to start on. A self-managed member must start to have corrupt data repaired or replaced. */
+    private static StateMachineStorageProvider convert(
+            ServerConfig config,
+            WarmUp warmUp,
+            DataDirectory data,
+            StateMachineStorageProvider from,
+            StateMachineStorageProvider to)
+            throws IOException, InterruptedException {
+        try {
+            change(config, warmUp, "converting the backend", () -> BackendChoice.convert(config, data, from, to));
+            return to;
+        } catch (IOException e) {
+            if (config.selfManaged() == null
+                    || !(e.getCause() instanceof StorageException cause
+                            && cause.kind() == StorageException.Kind.CORRUPT)) {
+                throw e;
+            }
+            LOG.warn(
+                    "cannot convert corrupt data to {}, so the member stays on {} until its next start: {}",
+                    to.name(),
+                    from.name(),
+                    cause.getMessage());
+            return from;
         }
     }
 

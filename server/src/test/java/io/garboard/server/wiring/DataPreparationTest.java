@@ -12,6 +12,7 @@ import io.garboard.spi.storage.EngineMarker;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -85,6 +86,25 @@ class DataPreparationTest {
 
         prepare("--backend=sqlite");
         assertThat(EngineMarker.owner(storage)).contains("sqlite");
+    }
+
+    @Test
+    void corruptDataOfASelfManagedMemberStaysOnItsBackend() throws Exception {
+        try (DataDirectory data = DataDirectory.open(directory.resolve("data"), null)) {
+            BackendCatalog.load(null)
+                    .find("lmdb")
+                    .open(config().core().storage(data.storage()))
+                    .close();
+            try (DirectoryStream<Path> files = Files.newDirectoryStream(data.storage(), "*.mdb")) {
+                Files.writeString(files.iterator().next(), "corrupt".repeat(5_000));
+            }
+        }
+        assertThatThrownBy(() -> prepare("--backend=sqlite")).hasMessageContaining("cannot convert");
+
+        var prepared = DataPreparation.run(config("--backend=sqlite", "--self-managed"), WARM_UP);
+        prepared.data().close();
+
+        assertThat(prepared.backend().name()).isEqualTo("lmdb");
     }
 
     private void create(String files) throws IOException {
