@@ -53,7 +53,7 @@ final class HistoryCommand implements Callable<Integer> {
     private Output output;
 
     @Override
-    public Integer call() throws IOException, InterruptedException {
+    public Integer call() throws IOException {
         ObjectFlags.Selector selector = objects.selector(member.takeStoreKeys(), output);
         sources.check(output);
         Instant from = since();
@@ -61,7 +61,7 @@ final class HistoryCommand implements Callable<Integer> {
                 SourceFlags opened = sources;
                 Spool spool = opened.spool();
                 Progress progress = output.progress("to read")) {
-            LiveCluster cluster = new LiveCluster(client.services(), member.requestSeconds());
+            LiveCluster cluster = new LiveCluster(client::services, member.requestSeconds());
             Selection selection = selector.select(cluster, false);
             Lines lines = new Lines(selection, progress);
             ChangeLog.list(opened.open(cluster, selection, true, output, progress), selection, from, spool, lines);

@@ -98,13 +98,15 @@ final class SourceFlags implements AutoCloseable {
 
     private BackupHistory history(BackupStore opened, LiveCluster cluster, Selection selection) throws IOException {
         List<BackupHistory> all = backups.candidates(opened, Catalog.read(opened));
-        // After the listing, so that no backup of this cluster is ahead of it.
-        ResponseHeader live = cluster.header(selection.someKey());
-        List<BackupHistory> fitting = all.stream()
-                .filter(history -> backups.choosesHistory()
-                        || (history.last().history().clusterId() == live.getClusterId()
-                                && history.last().revision() <= live.getRevision()))
-                .toList();
+        List<BackupHistory> fitting = all;
+        if (!backups.choosesHistory()) {
+            // After the listing, so that no backup of this cluster is ahead of it.
+            ResponseHeader live = cluster.header(selection.someKey());
+            fitting = all.stream()
+                    .filter(history -> history.last().history().clusterId() == live.getClusterId()
+                            && history.last().revision() <= live.getRevision())
+                    .toList();
+        }
         if (fitting.size() != 1) {
             throw new AmbiguousRestoreException(
                     (fitting.isEmpty() ? "the store has no history of this cluster" : "the store has several histories")

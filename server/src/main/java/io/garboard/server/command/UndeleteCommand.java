@@ -78,7 +78,7 @@ final class UndeleteCommand implements Callable<Integer> {
     private Output output;
 
     @Override
-    public Integer call() throws IOException, InterruptedException {
+    public Integer call() throws IOException {
         ObjectFlags.Selector selector = objects.selector(member.takeStoreKeys(), output);
         sources.check(output);
         Point point = point();
@@ -88,7 +88,7 @@ final class UndeleteCommand implements Callable<Integer> {
         try (MemberClient client = member.open();
                 SourceFlags opened = sources;
                 Spool spool = opened.spool()) {
-            LiveCluster cluster = new LiveCluster(client.services(), member.requestSeconds());
+            LiveCluster cluster = new LiveCluster(client::services, member.requestSeconds());
             Selection selection = selector.select(cluster, true);
             boolean withProxyValues = ProxyBypass.ruleOut(cluster);
             PastState past;

@@ -38,7 +38,7 @@ record Store(Member member) {
     static final Registry REGISTRY = new Registry("registry");
 
     LiveCluster cluster() {
-        return new LiveCluster(member, 120);
+        return new LiveCluster(() -> member, 120);
     }
 
     /** {@code metadata} and {@code rest} are more fields, each with a comma in front, and single quotes for double ones. */
@@ -130,7 +130,7 @@ record Store(Member member) {
             return null;
         });
         return new LiveCluster(
-                proxy(
+                () -> proxy(
                         Member.class,
                         (self, method, arguments) ->
                                 method.getName().equals("kv") ? kv : method.invoke(member, arguments)),

@@ -35,6 +35,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -163,8 +164,8 @@ class UndeleteModelTest {
             record(renewals.get(time), Map.of());
         } else if (!now.containsKey(home)) {
             put(home, false);
-        } else if (!now.get(home).isIntact() && contents.isEmpty()) {
-            delete(List.of(home));
+        } else if (dice >= 96 || (!now.get(home).isIntact() && contents.isEmpty())) {
+            delete(Stream.concat(contents.stream(), Stream.of(home)).sorted().toList());
         } else if (!now.get(home).isIntact() || (dice < 35 && !contents.isEmpty())) {
             switch (random.nextInt(6)) {
                 case 0 -> put(any(contents), true);

@@ -18,6 +18,7 @@ import io.garboard.etcd.rpc.TxnRequest;
 import io.garboard.etcd.wire.RangeResponse;
 import io.garboard.etcd.wire.TxnResponse;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -29,7 +30,7 @@ public final class LiveCluster {
     private static final int ATTEMPTS = 20;
     private static final long PAUSE_MILLIS = 500;
 
-    private final Member member;
+    private final Connection connection;
     private final long timeoutSeconds;
 
     /** Receives keys, and returns whether it wants more. */
@@ -41,9 +42,23 @@ public final class LiveCluster {
         void call(RequestContext context, Q request, ResponseCallback<T> callback);
     }
 
-    public LiveCluster(Member member, long timeoutSeconds) {
-        this.member = member;
+    /** Connects at the first request, so that a snapshot's history can be listed while the cluster is down. */
+    public interface Connection {
+        Member member() throws IOException, InterruptedException;
+    }
+
+    public LiveCluster(Connection connection, long timeoutSeconds) {
+        this.connection = connection;
         this.timeoutSeconds = timeoutSeconds;
+    }
+
+    private Member member() throws IOException {
+        try {
+            return connection.member();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("interrupted while connecting");
+        }
     }
 
     public static boolean is(EtcdError error, IOException e) {
@@ -61,7 +76,7 @@ public final class LiveCluster {
     }
 
     private RangeResponse range(RangeRequest.Builder request) throws IOException {
-        return ask(member.kv()::range, request.build());
+        return ask(member().kv()::range, request.build());
     }
 
     private @Nullable KeyValue first(RangeRequest.Builder request) throws IOException {
@@ -113,14 +128,14 @@ public final class LiveCluster {
     public void replay(KeyRange range, long after, long last, Visitor visitor) throws IOException {
         // etcd reports no progress for a watch that starts in the future.
         if (after < last) {
-            new Replay(member.watch(), timeoutSeconds).run(range, after, last, visitor);
+            new Replay(member().watch(), timeoutSeconds).run(range, after, last, visitor);
         }
     }
 
     /** The version of etcd's API; empty if the user may not ask. */
     public String version() throws IOException {
         try {
-            return ask(member.maintenance()::status, StatusRequest.getDefaultInstance())
+            return ask(member().maintenance()::status, StatusRequest.getDefaultInstance())
                     .getVersion();
         } catch (RefusedException e) {
             return "";
@@ -129,7 +144,7 @@ public final class LiveCluster {
 
     public boolean hasLease(long id) throws IOException {
         return ask(
-                                member.lease()::timeToLive,
+                                member().lease()::timeToLive,
                                 LeaseTimeToLiveRequest.newBuilder().setID(id).build())
                         .getTTL()
                 > 0;
@@ -137,7 +152,7 @@ public final class LiveCluster {
 
     /** Only for transactions that are guarded against being applied twice. */
     public TxnResponse txn(TxnRequest request) throws IOException {
-        return ask(member.kv()::txn, request);
+        return ask(member().kv()::txn, request);
     }
 
     private <Q, T> T ask(Method<Q, T> method, Q request) throws IOException {

@@ -147,6 +147,7 @@ class UndeleteTest {
 
     @Test
     void etcdIsSourceAndTarget() throws Exception {
+        String snapshot = directory.resolve("saved.db").toString();
         try (ServerProcess etcd = ServerProcess.launch(ServerKind.ETCD);
                 EtcdClient client = etcd.connect()) {
             Etcdctl etcdctl = new Etcdctl(etcd.endpoint());
@@ -163,7 +164,18 @@ class UndeleteTest {
             assertThat(run(0, flags, "undelete", "-n", "shop", "--yes")).contains("2 created");
 
             assertThat(get(etcdctl, SECRET)).contains(Secrets.NEEDLE);
+            etcdctl.insist("snapshot", "save", snapshot);
         }
+        assertThat(run(
+                        0,
+                        List.of("--endpoints=127.0.0.1:1"),
+                        "history",
+                        "--key",
+                        SECRET,
+                        "--deleted",
+                        "--snapshot",
+                        snapshot))
+                .contains("intact at revision 4");
     }
 
     @Test
