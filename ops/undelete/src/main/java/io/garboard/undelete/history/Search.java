@@ -148,8 +148,9 @@ public final class Search {
     }
 
     private String notFound() throws IOException {
-        String older =
-                sources.saved().segments().isEmpty() ? " For older history, give --backup-config or --snapshot." : "";
+        String older = sources.saved().segments().isEmpty()
+                ? " For older history, give --backup-config or --snapshot."
+                : " Backups from before a restore need --timeline.";
         if (point instanceof Point.AtRevision at) {
             return "no source has revision " + at.revision() + "." + older
                     + " garboard history shows what is available";
