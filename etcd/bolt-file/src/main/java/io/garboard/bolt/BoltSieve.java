@@ -95,7 +95,9 @@ public final class BoltSieve implements BoltSource {
     }
 
     private void keep(int number, ByteBuffer pages) throws IOException {
-        storage.append(pages.array());
+        byte[] bytes = new byte[pages.limit()];
+        pages.get(0, bytes);
+        storage.append(bytes);
         for (int i = 0; i < pages.limit() / PAGE_BYTES; i++) {
             slots[number + i] = ++kept;
         }
@@ -116,7 +118,7 @@ public final class BoltSieve implements BoltSource {
         }
         int offset = (int) (position % PAGE_BYTES);
         int length = Math.min(target.remaining(), PAGE_BYTES - offset);
-        target.put(page.array(), offset, length);
+        target.put(page.clear().slice(offset, length));
         return length;
     }
 
