@@ -62,9 +62,8 @@ final class WriteOrder {
                 followers.computeIfAbsent(leader, key -> new ArrayList<>()).add(step);
             }
         }
-        // The collector remembers deleted UIDs. If it met a grandchild first, it would look the parent up, find that
-        // the
-        // parent's owner "does not exist", and delete the parent.
+        // The garbage collector caches deleted UIDs. If it saw a grandchild first, it would look up the parent,
+        // take the parent's owner for absent, and delete the parent.
         for (int wave = 0; !pending.isEmpty(); wave++) {
             Set<ByteString> owned = new HashSet<>();
             int before = pending.size();
