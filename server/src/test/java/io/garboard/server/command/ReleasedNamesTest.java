@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.garboard.backup.BackupConfig;
 import io.garboard.backup.BackupProviders;
 import io.garboard.encryption.config.EncryptionConfigFile;
+import io.garboard.server.config.ConfigException;
 import io.garboard.server.config.ConfigLoader;
 import io.garboard.server.flags.ServerFlags;
 import io.garboard.server.plugin.BackendCatalog;
@@ -79,13 +80,18 @@ class ReleasedNamesTest {
                 case "file" -> knows(name.equals("backup") ? backup : encryption, key + ": x");
                 case "store" -> knows(backup, "store: {type: " + name + ", " + key + ": x}");
                 case "keyService" -> knows(encryption, "keyService: {provider: " + name + ", " + key + ": x}");
-                default ->
-                    ConfigLoader.parse(List.of("--config-file=" + write(name + ": {" + key + ": 'false'}")), Map.of())
-                            .warnings()
-                            .stream()
-                            .noneMatch(warning -> warning.contains(key));
+                default -> knowsSection(write(name + ": {" + key + ": 'false'}"), key);
             };
         });
+    }
+
+    private static boolean knowsSection(Path file, String key) throws Exception {
+        try {
+            return ConfigLoader.parse(List.of("--config-file=" + file), Map.of()).warnings().stream()
+                    .noneMatch(warning -> warning.contains(key));
+        } catch (ConfigException e) {
+            return !String.valueOf(e.getMessage()).contains("unknown key");
+        }
     }
 
     private interface Parser {

@@ -10,7 +10,8 @@ import java.nio.file.Path;
 public enum Release {
     FIRST("5af25c68"),
     SECOND("682fa369"),
-    THIRD("e2e8ca05");
+    THIRD("e2e8ca05"),
+    FOURTH("8bd89a11");
 
     private final String commit;
 

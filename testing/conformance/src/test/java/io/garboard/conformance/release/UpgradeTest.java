@@ -38,6 +38,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** What a released server stored opens whole, and a cluster of the latest release upgrades member by member. */
@@ -99,7 +100,7 @@ class UpgradeTest {
     /** The earlier release changes rows without updating their digests, which must not look like corruption afterwards. */
     @Test
     void aMemberRollsBackAndForwardUntilAllAreUpgraded() throws Exception {
-        Path jar = Release.latest().serverJar();
+        Path jar = Release.THIRD.serverJar();
         List<ServerKind> kinds = List.of(ServerKind.firstUnderTest(), ServerKind.firstUnderTest());
         try (ClusterProcesses cluster =
                 ClusterProcesses.launch(kinds, member -> member.release(jar), "--quota-backend-bytes=" + (8 << 20))) {
@@ -198,9 +199,10 @@ class UpgradeTest {
                 .collect(Collectors.joining(" "));
     }
 
-    @Test
-    void aRollingUpgradeLosesNoWriteAndLeavesOneBackupHistory() throws Exception {
-        Path jar = Release.latest().serverJar();
+    @ParameterizedTest
+    @EnumSource(names = {"THIRD", "FOURTH"})
+    void aRollingUpgradeLosesNoWriteAndLeavesOneBackupHistory(Release release) throws Exception {
+        Path jar = release.serverJar();
         Path store = Files.createDirectory(directory.resolve("store"));
         String backups = "--backup-config="
                 + Files.writeString(
