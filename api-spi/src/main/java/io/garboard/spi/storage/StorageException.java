@@ -1,6 +1,10 @@
 package io.garboard.spi.storage;
 
 import java.io.Serial;
+import java.nio.file.AccessDeniedException;
+import java.util.Objects;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * A storage engine could not do what was asked. The message is for an operator: it says what was expected, names the
@@ -18,7 +22,10 @@ public final class StorageException extends Exception {
          * (the engine keeps room for that in reserve); if it was the disk, as soon as the disk has room again.
          */
         FULL,
-        /** Stored data is damaged or unreadable, or an I/O error leaves its state unknown. The member must stop. */
+        /**
+         * Stored data is damaged or unreadable, or an I/O error leaves its state unknown. The member must stop. It replaces
+         * the engine only for {@link StorageException#damage(String)}.
+         */
         CORRUPT,
         /**
          * Cannot be opened as configured: another engine's directory, an unknown option, a bad value, a directory that
@@ -29,6 +36,14 @@ public final class StorageException extends Exception {
 
     @Serial
     private static final long serialVersionUID = 1;
+
+    /** The C library's texts for EIO, ENOSPC, EDQUOT, ENOMEM, EACCES, EPERM, EROFS, EMFILE and ESTALE, and the JDK's for mmap. */
+    private static final Pattern ENVIRONMENT =
+            Pattern.compile("Input/output error|I/O error|No space left|uota exceeded"
+                    + "|Cannot allocate memory|Out of memory|Permission denied|Operation not permitted|Read-only file system"
+                    + "|Too many open files|Stale file handle|Map failed");
+
+    private static final int CAUSES_MAX = 16;
 
     private final Kind kind;
     private boolean damage;
@@ -60,9 +75,21 @@ public final class StorageException extends Exception {
         return failure;
     }
 
-    /** Whether it was made by {@link #damage(String)}. After any other CORRUPT failure, the next start verifies all rows. */
+    /**
+     * Whether it was made by {@link #damage(String)}, and neither it nor a cause reports an error of the operating system. Such an
+     * error can hit every member at once, and pass. After any other CORRUPT failure, the next start verifies all rows.
+     */
     public boolean isDamage() {
-        return damage;
+        return damage
+                && Stream.<Throwable>iterate(this, Objects::nonNull, Throwable::getCause)
+                        .limit(CAUSES_MAX)
+                        .noneMatch(StorageException::isOfEnvironment);
+    }
+
+    private static boolean isOfEnvironment(Throwable failure) {
+        return failure instanceof AccessDeniedException
+                || failure instanceof OutOfMemoryError
+                || ENVIRONMENT.matcher(String.valueOf(failure.getMessage())).find();
     }
 
     public Kind kind() {

@@ -88,9 +88,7 @@ final class DataFileCheck {
     }
 
     private static StorageException corrupt(Path file, String what, Exception cause) {
-        return new StorageException(
-                StorageException.Kind.CORRUPT,
-                "data file " + file + " is damaged: " + what + ": restore from a backup or from another member",
-                cause);
+        return StorageException.damage(
+                "data file " + file + " is damaged: " + what + ": restore from a backup or from another member", cause);
     }
 }

@@ -33,10 +33,10 @@ final class LmdbFailures {
         return switch (kind) {
             case FULL -> new StorageException(kind, what + ": make room on the disk, or raise " + advice(e), e);
             case TRANSIENT -> new StorageException(kind, what + ": it may work the next time", e);
-            case CORRUPT, REFUSED -> {
-                String message = what + ": restore from a backup or from another member";
-                yield isDamage(e) ? StorageException.damage(message, e) : new StorageException(kind, message, e);
-            }
+            case CORRUPT, REFUSED ->
+                isDamage(e)
+                        ? StorageException.damage(what + ": restore from a backup or from another member", e)
+                        : new StorageException(kind, what + ": check the disk, its mount and its permissions", e);
         };
     }
 

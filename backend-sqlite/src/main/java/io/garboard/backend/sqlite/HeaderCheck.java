@@ -64,8 +64,7 @@ final class HeaderCheck {
     }
 
     private static StorageException corrupt(Path file, String what) {
-        return new StorageException(
-                StorageException.Kind.CORRUPT,
+        return StorageException.damage(
                 "database " + file + " is damaged: " + what + ": restore from a backup or from another member");
     }
 }

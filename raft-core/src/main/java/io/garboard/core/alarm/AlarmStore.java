@@ -9,7 +9,6 @@ import io.garboard.etcd.rpc.AlarmType;
 import io.garboard.spi.storage.ReadView;
 import io.garboard.spi.storage.RowCursor;
 import io.garboard.spi.storage.StorageException;
-import io.garboard.spi.storage.StorageException.Kind;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -38,7 +37,7 @@ public final class AlarmStore {
                 loaded.add(AlarmMember.parseFrom(cursor.key()));
             }
         } catch (InvalidProtocolBufferException e) {
-            throw new StorageException(Kind.CORRUPT, "a row of the alarm table cannot be decoded", e);
+            throw StorageException.damage("a row of the alarm table cannot be decoded", e);
         }
         loaded.sort(ORDER);
         raised = List.copyOf(loaded);

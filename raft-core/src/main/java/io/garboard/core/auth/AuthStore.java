@@ -14,7 +14,6 @@ import io.garboard.etcd.auth.User;
 import io.garboard.spi.storage.ReadView;
 import io.garboard.spi.storage.RowCursor;
 import io.garboard.spi.storage.StorageException;
-import io.garboard.spi.storage.StorageException.Kind;
 import io.garboard.spi.storage.Table;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -69,7 +68,7 @@ public final class AuthStore {
                 loaded.put(new String(cursor.key(), StandardCharsets.UTF_8), parser.parseFrom(cursor.value()));
             }
         } catch (InvalidProtocolBufferException e) {
-            throw new StorageException(Kind.CORRUPT, "a row of table " + table.name() + " cannot be decoded", e);
+            throw StorageException.damage("a row of table " + table.name() + " cannot be decoded", e);
         }
         return loaded;
     }

@@ -77,7 +77,7 @@ public final class LineageStore {
             byte[] row = rows.get(Tables.META, ROW);
             return row == null ? BackupLineage.getDefaultInstance() : BackupLineage.parseFrom(row);
         } catch (InvalidProtocolBufferException e) {
-            throw new StorageException(StorageException.Kind.CORRUPT, "the backup lineage cannot be decoded", e);
+            throw StorageException.damage("the backup lineage cannot be decoded", e);
         }
     }
 }

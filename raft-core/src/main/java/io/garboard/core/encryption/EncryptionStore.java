@@ -17,7 +17,6 @@ import io.garboard.core.storage.RowWriter;
 import io.garboard.core.storage.Tables;
 import io.garboard.spi.storage.ReadView;
 import io.garboard.spi.storage.StorageException;
-import io.garboard.spi.storage.StorageException.Kind;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 
@@ -42,7 +41,7 @@ public final class EncryptionStore {
         try {
             publish(row == null ? EncryptionState.getDefaultInstance() : EncryptionState.parseFrom(row));
         } catch (InvalidProtocolBufferException e) {
-            throw new StorageException(Kind.CORRUPT, "the encryption state cannot be decoded", e);
+            throw StorageException.damage("the encryption state cannot be decoded", e);
         }
     }
 

@@ -7,7 +7,6 @@ import io.garboard.core.storage.Tables;
 import io.garboard.spi.storage.ReadView;
 import io.garboard.spi.storage.RowCursor;
 import io.garboard.spi.storage.StorageException;
-import io.garboard.spi.storage.StorageException.Kind;
 import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.concurrent.ConcurrentHashMap;
@@ -39,7 +38,7 @@ public final class LeaseTable implements LeaseRegistry {
                 table.leases.put(row.getID(), new Lease(row.getID(), ttlSeconds, row.getRemainingTTL()));
             }
         } catch (InvalidProtocolBufferException e) {
-            throw new StorageException(Kind.CORRUPT, "a row of the lease table cannot be decoded", e);
+            throw StorageException.damage("a row of the lease table cannot be decoded", e);
         }
         return table;
     }

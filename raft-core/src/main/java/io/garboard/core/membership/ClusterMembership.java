@@ -79,8 +79,7 @@ public final class ClusterMembership {
                 loaded.add(ClusterMemberJson.decode(cursor.value()));
             }
         } catch (IOException e) {
-            throw new StorageException(
-                    StorageException.Kind.CORRUPT, "table members holds a row that is not a member's JSON", e);
+            throw StorageException.damage("table members holds a row that is not a member's JSON", e);
         }
         return sorted(loaded);
     }
@@ -92,8 +91,7 @@ public final class ClusterMembership {
                 loaded.add(Long.parseUnsignedLong(new String(cursor.key(), StandardCharsets.US_ASCII), 16));
             }
         } catch (NumberFormatException e) {
-            throw new StorageException(
-                    StorageException.Kind.CORRUPT, "table members_removed holds a key that is not a member's id", e);
+            throw StorageException.damage("table members_removed holds a key that is not a member's id", e);
         }
         return Set.copyOf(loaded);
     }

@@ -42,8 +42,7 @@ final class DowngradeJson {
                 }
             }
         } catch (IOException e) {
-            throw new StorageException(
-                    StorageException.Kind.CORRUPT, "table cluster holds a row downgrade that is not JSON", e);
+            throw StorageException.damage("table cluster holds a row downgrade that is not JSON", e);
         }
         return enabled ? target : "";
     }

@@ -45,7 +45,7 @@ public final class QuotaStore {
         try {
             publish(row == null ? QuotaState.getDefaultInstance() : QuotaState.parseFrom(row));
         } catch (InvalidProtocolBufferException e) {
-            throw new StorageException(StorageException.Kind.CORRUPT, "the quota's state cannot be decoded", e);
+            throw StorageException.damage("the quota's state cannot be decoded", e);
         }
     }
 

@@ -277,7 +277,7 @@ public final class Startup {
             if (cause instanceof Exclusion.ExcludedException
                     || cause instanceof WalCorruptException
                     || cause instanceof UnusableDataException
-                    || (cause instanceof StorageException e && e.kind() == StorageException.Kind.CORRUPT)) {
+                    || (cause instanceof StorageException e && e.isDamage())) {
                 // Its entries may be the only copy of acknowledged writes.
                 String text = diverged
                         ? "this member has committed entries that its cluster lacks. To keep them, stop the others and set"

@@ -34,10 +34,8 @@ public record AppliedPosition(long index, long term) {
             return 0;
         }
         if (row.length != Long.BYTES) {
-            throw new StorageException(
-                    StorageException.Kind.CORRUPT,
-                    "the applied index in table meta has " + row.length
-                            + " bytes (expected: 8): restore the member from a backup or another member");
+            throw StorageException.damage("the applied index in table meta has " + row.length
+                    + " bytes (expected: 8): restore the member from a backup or another member");
         }
         return ByteBuffer.wrap(row).getLong();
     }

@@ -93,7 +93,7 @@ final class SimulatedEngine implements StateMachineStorage {
     SimulatedEngine(Files files, SimulatedSite site) throws StorageException {
         Violation.require(!files.condemned, "a member opens the engine in which it has found corruption");
         if (files.unreadable) {
-            throw new StorageException(StorageException.Kind.CORRUPT, "the data file is damaged");
+            throw StorageException.damage("the data file is damaged");
         }
         this.files = files;
         this.site = site;

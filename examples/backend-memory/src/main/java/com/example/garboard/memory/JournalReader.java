@@ -81,9 +81,7 @@ final class JournalReader {
     }
 
     private StorageException damaged(String how) {
-        return new StorageException(
-                StorageException.Kind.CORRUPT,
-                path + " is damaged: " + how
+        return StorageException.damage(path + " is damaged: " + how
                         + "; restore it from a backup, or empty the member's data directory and let"
                         + " it take the state over from another member");
     }

@@ -91,7 +91,9 @@ final class NativeCalls {
         if (status != null && status.getCode() == Status.Code.IOError) {
             return FileFailures.of(new IOException(error.getMessage(), error), what, directory);
         }
-        return new StorageException(
-                Kind.CORRUPT, what + ": " + error.getMessage() + ": restore from a backup or another member", error);
+        String message = what + ": " + error.getMessage();
+        return status != null && status.getCode() == Status.Code.Corruption
+                ? StorageException.damage(message + ": restore from a backup or another member", error)
+                : new StorageException(Kind.CORRUPT, message, error);
     }
 }

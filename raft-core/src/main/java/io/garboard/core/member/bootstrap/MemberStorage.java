@@ -87,7 +87,7 @@ public final class MemberStorage {
 
     private static MemberStorage rebuilt(EngineInstaller slots, boolean dropDamagedRows, StorageException damage)
             throws StorageException, IOException {
-        if (damage.kind() != StorageException.Kind.CORRUPT) {
+        if (!damage.isDamage()) {
             throw damage;
         }
         if (!slots.isReplaceable()) {
