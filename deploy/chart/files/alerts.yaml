@@ -151,3 +151,24 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} is not ready ({{ $labels.reason }}). Its log and /readyz name the command that decides.'
           runbook: self-managed.md#when-a-member-waits
+      - alert: GarboardSettingIgnored
+        expr: garboard_self_managed_setting_ignored == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} does not carry out its restore or continue-from setting. Its log says why.'
+          runbook: self-managed.md#decisions
+      - alert: GarboardDataSetAside
+        expr: garboard_kept_copies > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} keeps data that it has set aside. Delete it once you do not need it.'
+          runbook: restarts.md#kept-copies
+      - alert: GarboardBackupStoreShared
+        expr: garboard_backup_other_histories > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The backup store of {{ $labels.instance }} holds another history, so no restore is automatic.'
+          runbook: backup-restore.md#histories-and-timelines

@@ -25,6 +25,7 @@ public final class BackupTask implements AutoCloseable {
     private final BackupStore store;
     private final ChangeSpool spool;
     private final InstantSource clock;
+    private final TimelineKeeper timelines;
     final ChangeCapture capture;
     final ChangeUpload upload;
     final FullBackup fulls;
@@ -62,13 +63,8 @@ public final class BackupTask implements AutoCloseable {
         spool = new ChangeSpool(member.changes(), (long) config.waitingMib() << 20);
         capture = new ChangeCapture(member, spool, config.changesEvery(), clock);
         upload = new ChangeUpload(spool, store);
-        fulls = new FullBackup(
-                member,
-                spool,
-                store,
-                config,
-                clock,
-                new TimelineKeeper(member, spool, store, config, clock, timelineIds));
+        timelines = new TimelineKeeper(member, spool, store, config, clock, timelineIds);
+        fulls = new FullBackup(member, spool, store, config, clock, timelines);
         tests = new TestRestore(member, spool, fulls, store, config, restorer, clock);
         keys = new KeyCheck(spool, store, config.testEvery(), restorer, clock);
         probe = new StoreProbe(spool, store, config.changesEvery(), clock);
@@ -156,6 +152,11 @@ public final class BackupTask implements AutoCloseable {
     /** How often changes went missing, because the store was down for too long or lost files. Any thread. */
     public long gaps() {
         return spool.gaps();
+    }
+
+    /** How many histories in the store are neither this cluster's nor replaced by it; 0 if another member saves. Any thread. */
+    public int otherHistories() {
+        return timeline().isPresent() ? timelines.rivals() : 0;
     }
 
     /** What waits for the store. Any thread. */

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -113,6 +114,17 @@ public record RestorePlan(
                 .map(link -> warning("a member continued from this state at " + link.time() + " as timeline "
                         + link.child() + ", whose changes are not restored"))
                 .orElse(this);
+    }
+
+    /** Present if the time asked for lies after the history's last file: writes before that time may be missing. */
+    public Optional<String> shortfall() {
+        if (target instanceof RestoreTarget.AtTime at
+                && end().equals(history.last())
+                && end().time().isBefore(at.time())) {
+            return Optional.of("the backups of timeline " + history.timeline() + " end at " + end().time()
+                    + " (revision " + end().revision() + "), before " + at.time());
+        }
+        return Optional.empty();
     }
 
     public BackupFile end() {

@@ -1,8 +1,11 @@
 package io.garboard.backup;
 
+import io.garboard.core.command.BackupTimeline;
 import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -30,8 +33,37 @@ public record RestoreRecord(long revision, String id) {
         return catalog.files().stream().anyMatch(file -> file.isFull() && file.revision() >= revision);
     }
 
+    public String name() {
+        return "restored_r" + revision + (id.isEmpty() ? "" : "_id-" + id);
+    }
+
+    /** The restore that has replaced the member's data and served clients since; empty if none has. */
+    public static Optional<RestoreRecord> superseding(BackupStore store, SavedMember member)
+            throws IOException, InterruptedException {
+        List<RestoreRecord> records = read(store);
+        if (records.isEmpty()) {
+            return Optional.empty();
+        }
+        long revision;
+        List<BackupTimeline> timelines;
+        try (MemberState state = MemberState.after(member.service(), Long.MAX_VALUE - 1)) {
+            revision = state.revision();
+            timelines = state.info().lineage().getTimelinesList().stream()
+                    .filter(timeline -> !timeline.getRestored() && timeline.getIndex() > 0)
+                    .toList();
+        }
+        Catalog catalog = Catalog.read(store);
+        // Data that an operator has restored, or that is still being backed up, is nobody's past.
+        boolean isCurrent = timelines.isEmpty()
+                || catalog.heads().stream().anyMatch(head -> timelines.stream()
+                        .anyMatch(own -> catalog.continued(head.timeline()).includes(own.getId())));
+        return records.stream()
+                .filter(record -> !isCurrent && record.revision > revision && record.isBackedUp(catalog))
+                .max(Comparator.comparingLong(RestoreRecord::revision));
+    }
+
     public void writeTo(BackupStore store) throws IOException {
-        try (BackupStore.NewFile file = store.create("restored_r" + revision + (id.isEmpty() ? "" : "_id-" + id))) {
+        try (BackupStore.NewFile file = store.create(name())) {
             file.commit();
         }
     }

@@ -37,7 +37,7 @@ final class TimelineKeeper {
     private final Duration auditEvery;
     private final Interval audits = new Interval();
     private @Nullable TimelineAncestors ancestors;
-    private List<String> lastRivals = List.of();
+    private volatile List<String> lastRivals = List.of();
 
     TimelineKeeper(
             SavedMember member,
@@ -57,6 +57,11 @@ final class TimelineKeeper {
                 AUDIT_EVERY_MAX,
                 config.changesEvery().multipliedBy(CHANGE_INTERVALS_PER_AUDIT),
                 config.retention().all().dividedBy(3)));
+    }
+
+    /** How many histories of other clusters the last audit found. Any thread. */
+    int rivals() {
+        return lastRivals.size();
     }
 
     /** Whether to wait rather than start an unmarked timeline, which would cost a second full backup. */
@@ -138,7 +143,7 @@ final class TimelineKeeper {
                 .toList();
         if (!rivals.isEmpty() && !rivals.equals(lastRivals)) {
             LOG.warn(
-                    "backup: the store holds other histories, so a restore needs --timeline; see garboard backup list: own={} others={}",
+                    "backup: the store holds other histories, so a restore needs --timeline. If another cluster writes there, give it a store of its own; see garboard backup list: own={} others={}",
                     timeline.id(),
                     rivals);
         }

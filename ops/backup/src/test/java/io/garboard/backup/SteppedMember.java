@@ -4,10 +4,12 @@ import io.garboard.core.apply.ApplyConfig;
 import io.garboard.core.auth.PlainPasswords;
 import io.garboard.core.command.MembershipChange;
 import io.garboard.core.compaction.AutoCompaction;
+import io.garboard.core.datadir.DataDir;
+import io.garboard.core.datadir.MemoryEngines;
+import io.garboard.core.datadir.Name;
 import io.garboard.core.lease.LessorConfig;
 import io.garboard.core.member.RaftMember;
 import io.garboard.core.member.bootstrap.LogBootstrap;
-import io.garboard.core.member.bootstrap.MemberStorage;
 import io.garboard.core.member.state.ClusterSettings;
 import io.garboard.core.member.state.MemberConfig;
 import io.garboard.core.member.state.MemberEnvironment;
@@ -19,8 +21,7 @@ import io.garboard.core.node.RaftNode;
 import io.garboard.core.peer.PeerNetwork;
 import io.garboard.core.quota.SpaceConfig;
 import io.garboard.core.service.Member;
-import io.garboard.core.snapshot.EngineSlots;
-import io.garboard.core.snapshot.MemoryEngineSlots;
+import io.garboard.core.startup.TestHost;
 import io.garboard.core.storage.BufferLimits;
 import io.garboard.core.storage.Tables;
 import io.garboard.core.task.ManualPollers;
@@ -55,7 +56,8 @@ final class SteppedMember {
     final long id;
     private final SteppedCluster cluster;
     private final FaultDisk disk = new FaultDisk();
-    private final MemoryEngineSlots engines = new MemoryEngineSlots();
+    private final MemoryEngines engines = new MemoryEngines();
+    private final DataDir dir = DataDir.of(disk, Path.of("/data"), WAL);
 
     SteppedThreads threads;
     SteppedPorts ports;
@@ -71,11 +73,11 @@ final class SteppedMember {
     }
 
     StateMachineStorage engine() {
-        return engines.open(EngineSlots.Slot.CURRENT);
+        return engines.of(dir);
     }
 
     StateMachineStorage emptyEngine() throws IOException {
-        engines.delete(EngineSlots.Slot.CURRENT);
+        disk.deleteTree(dir.path(Name.STORAGE));
         return engine();
     }
 
@@ -154,7 +156,7 @@ final class SteppedMember {
         RaftMember member = RaftMember.start(
                 config,
                 environment,
-                MemberStorage.open(engines, disk, Path.of("/snap"), false),
+                TestHost.open(dir, engines.on(disk)),
                 AutoCompaction.off(),
                 MemberObservers.NONE,
                 (reason, cause) -> {

@@ -27,6 +27,10 @@ final class Handshake {
             + " this cluster. Run the same restore on every machine, or remove the stale member and add it again with an"
             + " empty data directory";
 
+    static final String FORCED_OUT =
+            "history mismatch: one member was forced to continue as a new cluster without the other."
+                    + " Choose the side whose data you keep, then stop the other's members and add them with empty data directories";
+
     private final PeerConfig config;
     private final PeerHandler handler;
 
@@ -80,6 +84,9 @@ final class Handshake {
             return failed(OTHER_HISTORY);
         }
         if (handler.isRemoved(from)) {
+            if (handler.isForcedOut(from)) {
+                return failed(FORCED_OUT);
+            }
             return new Refusal(HttpStatus.GONE, REMOVED);
         }
         if (to != config.memberId() || from == config.memberId()) {

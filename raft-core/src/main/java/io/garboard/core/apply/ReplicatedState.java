@@ -143,6 +143,13 @@ public final class ReplicatedState implements StateMachine {
     }
 
     @Override
+    public void keepWal() throws IOException {
+        if (snapshots != null) {
+            snapshots.keepWal();
+        }
+    }
+
+    @Override
     public Membership membership() {
         return members.raftMembership();
     }

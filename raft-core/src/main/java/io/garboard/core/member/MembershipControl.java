@@ -3,6 +3,7 @@ package io.garboard.core.member;
 import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.command.MembershipChange;
 import io.garboard.core.error.EtcdError;
+import io.garboard.core.member.peers.PeerAddresses;
 import io.garboard.core.member.services.MemberServices;
 import io.garboard.core.membership.ClusterMembership;
 import io.garboard.core.node.NodeStatus;
@@ -11,6 +12,7 @@ import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
 import io.garboard.etcd.rpc.MoveLeaderRequest;
 import java.util.List;
+import java.util.Map;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,12 +25,19 @@ public final class MembershipControl {
     private final MemberServices services;
     private final ClusterMembership cluster;
     private final PeerNetwork network;
+    private final PeerAddresses addresses;
 
-    MembershipControl(long clusterId, MemberServices services, ClusterMembership cluster, PeerNetwork network) {
+    MembershipControl(
+            long clusterId,
+            MemberServices services,
+            ClusterMembership cluster,
+            PeerNetwork network,
+            PeerAddresses addresses) {
         this.clusterId = clusterId;
         this.services = services;
         this.cluster = cluster;
         this.network = network;
+        this.addresses = addresses;
     }
 
     public long clusterId() {
@@ -42,6 +51,16 @@ public final class MembershipControl {
     /** As applied here. */
     public List<ClusterMember> members() {
         return cluster.members();
+    }
+
+    /** Whether this cluster was forced to continue without that member. */
+    public boolean isForcedOut(long memberId) {
+        return cluster.isForcedOut(memberId);
+    }
+
+    /** Peer URLs by member name, to be tried if those in the membership do not answer. */
+    public void alsoDial(Map<String, List<String>> urls) {
+        addresses.configured(urls);
     }
 
     /** 0 for this member, and for one that is not connected. */

@@ -113,6 +113,11 @@ final class PeerRequestHandler implements PeerHandler {
     }
 
     @Override
+    public boolean isForcedOut(long memberId) {
+        return cluster.isForcedOut(memberId);
+    }
+
+    @Override
     public void removed(long byMemberId) {
         removal.reportedBy(byMemberId);
     }

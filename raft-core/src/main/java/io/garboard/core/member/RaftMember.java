@@ -121,12 +121,7 @@ public final class RaftMember implements Member, AutoCloseable {
             MemberObservers observers,
             FaultHandler faults)
             throws StorageException, IOException {
-        RaftMember member;
-        try {
-            member = open(config, environment, engines, compaction, observers, faults);
-        } catch (StorageException e) {
-            member = open(config, environment, engines.rebuild(e), compaction, observers, faults);
-        }
+        RaftMember member = open(config, environment, engines, compaction, observers, faults);
         try {
             // Last, because incoming requests need all other components.
             environment.network().start(member.peers);
@@ -389,7 +384,7 @@ public final class RaftMember implements Member, AutoCloseable {
     }
 
     public MembershipControl membership() {
-        return new MembershipControl(header().getClusterId(), services, state.members(), network);
+        return new MembershipControl(header().getClusterId(), services, state.members(), network, addresses);
     }
 
     public BackupService backup() {

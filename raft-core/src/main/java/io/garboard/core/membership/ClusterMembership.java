@@ -16,6 +16,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,11 +34,15 @@ public final class ClusterMembership {
 
     private static final byte[] ORIGIN_KEY = "garboardOrigin".getBytes(StandardCharsets.US_ASCII);
 
+    /** The ids that {@code --force-new-cluster} has removed. Only the handshake reads it, so it needs no command format. */
+    private static final byte[] FORCED_OUT_KEY = "garboardForcedOut".getBytes(StandardCharsets.US_ASCII);
+
     private static final byte[] REMOVED = "removed".getBytes(StandardCharsets.US_ASCII);
 
     private final RowWriter rows;
     private volatile List<ClusterMember> members = List.of();
     private volatile Set<Long> removed = Set.of();
+    private volatile List<String> forcedOut = List.of();
     private final int knownFormat;
     private volatile HistoryOrigin origin = HistoryOrigin.UNKNOWN;
     private volatile String clusterVersion = "";
@@ -65,6 +70,8 @@ public final class ClusterMembership {
         commandFormat = agreed;
         members = loadMembers(view);
         removed = loadRemoved(view);
+        byte[] forced = view.get(Tables.CLUSTER, FORCED_OUT_KEY);
+        forcedOut = forced == null ? List.of() : List.of(new String(forced, StandardCharsets.US_ASCII).split(",", -1));
         byte[] originRow = view.get(Tables.CLUSTER, ORIGIN_KEY);
         origin = HistoryOrigin.parse(originRow == null ? null : new String(originRow, StandardCharsets.US_ASCII));
         byte[] version = view.get(Tables.CLUSTER, CLUSTER_VERSION_KEY);
@@ -124,6 +131,19 @@ public final class ClusterMembership {
 
     public HistoryOrigin origin() {
         return origin;
+    }
+
+    /** Removes a member without its cluster's consent. Confined to the apply loop. */
+    public void forceOut(long id) {
+        forcedOut = Stream.concat(forcedOut.stream(), Stream.of(Long.toHexString(id)))
+                .toList();
+        rows.put(Tables.CLUSTER, FORCED_OUT_KEY, String.join(",", forcedOut).getBytes(StandardCharsets.US_ASCII));
+        remove(id);
+    }
+
+    /** Whether no quorum has agreed to this member's removal. It belongs to another history, which may be alive. */
+    public boolean isForcedOut(long id) {
+        return forcedOut.contains(Long.toHexString(id));
     }
 
     /** Removes a member for good. Confined to the apply loop. */
@@ -234,7 +254,9 @@ public final class ClusterMembership {
      * to a release that knows fewer commands.
      */
     public static boolean isAboutLog(byte[] clusterKey) {
-        return Arrays.equals(clusterKey, COMMAND_FORMAT_KEY) || Arrays.equals(clusterKey, ORIGIN_KEY);
+        return Arrays.equals(clusterKey, COMMAND_FORMAT_KEY)
+                || Arrays.equals(clusterKey, ORIGIN_KEY)
+                || Arrays.equals(clusterKey, FORCED_OUT_KEY);
     }
 
     private static List<ClusterMember> sorted(List<ClusterMember> unsorted) {

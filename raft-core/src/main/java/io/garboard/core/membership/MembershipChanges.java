@@ -115,7 +115,7 @@ public final class MembershipChanges {
             case ISOLATE -> {
                 cluster.members().stream()
                         .filter(member -> member.id() != id)
-                        .forEach(member -> cluster.remove(member.id()));
+                        .forEach(member -> cluster.forceOut(member.id()));
                 cluster.put(known(id, cluster).promoted());
             }
             case UNRECOGNIZED -> throw new IllegalStateException("checked before");

@@ -51,8 +51,8 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
                 environment.writeDurations());
         boolean exists = WriteAheadLog.exists(environment.disk(), directory);
         if (!exists && applied.index() > 0) {
-            throw new IOException("the applied index is " + applied.index() + ", but there is no WAL in " + directory
-                    + ": put it back, or restore the data directory from a backup");
+            throw new UnusableDataException("the applied index is " + applied.index() + ", but there is no WAL in "
+                    + directory + ": put it back, or restore the data directory from a backup");
         }
         NodeLog opened = exists
                 ? openOrRepair(walEnvironment, directory, identity, options, stateMachine, environment.peers())
@@ -64,6 +64,10 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
                 catchUp(log, snapshot);
             }
             if (hasOthers(stateMachine) && applied.index() < log.firstIndex() - 1) {
+                // A quarantine has made its copy already.
+                if (!stateMachine.isRebuilding() || applied.index() > 0) {
+                    stateMachine.keepWal();
+                }
                 beginAfter(log, applied);
             }
             check(log, directory, applied);
@@ -125,6 +129,9 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
                             ? "; later entries will be fetched from the other members, and until then this member"
                                     + " leads only if enough of them lack those entries too"
                             : ", and nothing is missing");
+            if (rest.lacksEntries()) {
+                stateMachine.keepWal();
+            }
             WriteAheadLog.replace(environment, directory, identity, options, rest);
             return new NodeLog(WriteAheadLog.open(environment, directory, identity, options), true);
         }
@@ -244,15 +251,16 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
             StateMachine state,
             byte[] change)
             throws IOException {
-        try (WriteAheadLog log = WriteAheadLog.open(environment, logDirectory, identity, options.withSmallSegments())) {
+        try (WriteAheadLog log =
+                openAlone(environment, logDirectory, identity, options.withSmallSegments(), state.applied())) {
             LogPosition snapshot = state.snapshotAheadOfLog();
             if (snapshot != null) {
                 catchUp(log, snapshot);
             }
             long applied = state.applied().index();
             if (applied > log.lastIndex()) {
-                throw new IOException("the applied index is " + applied + ", but the WAL ends at " + log.lastIndex()
-                        + ": restore the data directory from a backup");
+                throw new UnusableDataException("the applied index is " + applied + ", but the WAL ends at "
+                        + log.lastIndex() + ": restore the data directory from a backup");
             }
             HardState known = log.hardState();
             if (applied < log.firstIndex() - 1
@@ -267,6 +275,23 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
             long term = Math.max(known.term(), log.term(log.lastIndex())) + 1;
             Entry entry = new Entry(index, term, EntryType.CONFIG, ProposalGroup.encodeChange(change));
             log.append(List.of(entry), new HardState(term, 0, index), true);
+        }
+    }
+
+    /** Repairs the log only if that loses no entry. */
+    private static WriteAheadLog openAlone(
+            WalEnvironment environment, Path directory, WalIdentity identity, WalOptions options, LogPosition applied)
+            throws IOException {
+        try {
+            return WriteAheadLog.open(environment, directory, identity, options);
+        } catch (WalCorruptException damage) {
+            DamagedLog rest = DamagedLog.read(environment.disk(), directory, identity, applied);
+            if (rest == null || rest.endsBeforeApplied() || rest.lacksEntries()) {
+                throw damage;
+            }
+            LOG.error("WAL is corrupt, check the disk: {}. Nothing is missing", damage.finding());
+            WriteAheadLog.replace(environment, directory, identity, options, rest);
+            return WriteAheadLog.open(environment, directory, identity, options);
         }
     }
 }

@@ -5,6 +5,7 @@ import io.garboard.core.raft.Entry;
 import io.garboard.core.raft.EntryType;
 import io.garboard.core.raft.LogPosition;
 import io.garboard.core.raft.Membership;
+import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +43,9 @@ public interface StateMachine {
     default boolean isRebuilding() {
         return false;
     }
+
+    /** A repair is about to drop entries from the WAL: keeps a copy until the other members have supplied them. At start. */
+    default void keepWal() throws IOException {}
 
     /**
      * The members as of the last applied entry; {@link Membership#EMPTY} before the first. Called at start, and after each

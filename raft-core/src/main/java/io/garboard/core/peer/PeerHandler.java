@@ -55,6 +55,11 @@ public interface PeerHandler {
     /** Whether this id belonged to the cluster and was removed: such a member is turned away and told so. */
     boolean isRemoved(long memberId);
 
+    /** Whether a forced new cluster has removed it. It is turned away, but not told to stop: it may still have a quorum. */
+    default boolean isForcedOut(long memberId) {
+        return false;
+    }
+
     /**
      * Another member says that this one was removed from the cluster: time to stop for good. (etcd: "the member has been
      * permanently removed from the cluster".) May be called more than once.

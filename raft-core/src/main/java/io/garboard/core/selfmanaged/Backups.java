@@ -1,17 +1,20 @@
 package io.garboard.core.selfmanaged;
 
-import io.garboard.core.member.bootstrap.Bootstrap;
+import io.garboard.core.cluster.ClusterMember;
+import io.garboard.core.wal.WalIdentity;
 import java.io.IOException;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The backup store, as a member without usable data needs it. Both methods block. */
+/** The backup store, as a self-managed member needs it. Every method blocks. */
 public interface Backups {
 
     /** How many current histories the store has. */
     enum Histories {
         NONE,
         ONE,
+        /** One, which some cluster is still writing. */
+        IN_USE,
         SEVERAL,
         UNKNOWN
     }
@@ -21,28 +24,46 @@ public interface Backups {
      *
      * @param detail the histories if there are several; the error if they are unknown
      * @param restoreIds of the restore settings whose clusters have written a backup
+     * @param impossible why no files match the restore setting; empty if some do, or there is no setting
      */
-    record Listing(Histories histories, String detail, Set<String> restoreIds) {
-        public static final Listing EMPTY = new Listing(Histories.NONE, "", Set.of());
+    record Listing(Histories histories, String detail, Set<String> restoreIds, String impossible) {
+
+        public static final Listing EMPTY = new Listing(Histories.NONE, "", Set.of(), "");
 
         public static Listing unknown(String error) {
-            return new Listing(Histories.UNKNOWN, error, Set.of());
+            return new Listing(Histories.UNKNOWN, error, Set.of(), "");
         }
     }
 
-    /** Empties the {@link Volume}. */
+    /** Sets the member's data aside. */
     @FunctionalInterface
     interface Reset {
         void run() throws IOException;
     }
 
-    Listing list();
+    Listing list(ClusterGoal.@Nullable Restore setting);
+
+    /** Reads the files that the setting needs, and tries their keys. */
+    void verify(ClusterGoal.Restore setting) throws IOException;
 
     /**
-     * Puts a restored engine and its WAL into the volume, with a revision above any that clients have seen.
+     * Why the running member's data must not be served: a restore has replaced it. Empty if none has.
+     *
+     * @throws IOException within seconds if the store does not answer
+     */
+    String superseded() throws IOException;
+
+    /**
+     * Puts a restored engine and its WAL into the data directory, with a revision above any that clients have seen.
      *
      * @param setting null for the newest state
-     * @param reset to be run once the state has been read and its keys are known to work, and before the volume is touched
+     * @param reset to be run once the state has been read and its keys are known to work, and before the member's data is touched
      */
-    void restore(ClusterGoal.@Nullable Restore setting, Bootstrap.Result founding, Reset reset) throws IOException;
+    void restore(
+            ClusterGoal.@Nullable Restore setting,
+            String backend,
+            WalIdentity identity,
+            ClusterMember founder,
+            Reset reset)
+            throws IOException;
 }

@@ -3,6 +3,7 @@ package io.garboard.core.selfmanaged;
 import io.garboard.core.peer.wire.ManagedMember;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -28,19 +29,49 @@ public record ClusterGoal(
      * @param timeline empty unless the store has several histories
      */
     public record Restore(String id, @Nullable Instant to, long revision, String timeline) {
-        String decision() {
+
+        public String decision() {
             return decision(id);
         }
 
-        static String decision(String id) {
+        public static String decision(String id) {
             return "restore-" + id;
+        }
+
+        /** Recorded if it was carried out with these values. */
+        public String values() {
+            return valuesOf(decision(), to + " " + revision + " " + timeline);
+        }
+
+        /** Recorded if it was impossible with these values. Otherwise it would act once the backups reach its time. */
+        public String rejection() {
+            return "rejected-" + values();
+        }
+
+        public boolean isPending(Collection<String> decisions) {
+            return !decisions.contains(decision()) && !decisions.contains(rejection());
         }
     }
 
     /** The decision to continue with one member's data after the quorum is lost. */
     public record ContinueFrom(String id, String member) {
-        String decision() {
+        public String decision() {
             return "continue-from-" + id;
+        }
+
+        /** Recorded if it was carried out with this member. */
+        public String values() {
+            return valuesOf(decision(), member);
+        }
+
+        /** Whether a decision is the {@link #values} of some setting. */
+        static boolean wasCarriedOut(String decision) {
+            return decision.startsWith("continue-from-") && decision.contains(".");
+        }
+
+        /** Recorded once the member has run with the setting, and found no leader. */
+        public String leaderless() {
+            return "leaderless-" + decision();
         }
     }
 
@@ -56,26 +87,40 @@ public record ClusterGoal(
     }
 
     /** The only member that founds or restores, so that two never do. */
-    ManagedMember founder() {
+    public ManagedMember founder() {
         return members.get(0);
     }
 
-    List<ManagedMember> except(String name) {
+    public List<ManagedMember> except(String name) {
         return members.stream().filter(member -> !member.getName().equals(name)).toList();
     }
 
-    int majority() {
+    public int majority() {
         return members.size() / 2 + 1;
     }
 
-    List<String> decisions() {
-        List<String> decisions = new ArrayList<>();
-        if (restore != null) {
-            decisions.add(restore.decision());
+    private static String valuesOf(String decision, String values) {
+        return decision + "." + Integer.toHexString(values.hashCode());
+    }
+
+    /** Whether a setting's id was carried out with other values than it has now. */
+    static boolean hasChanged(String decision, String values, Collection<String> decisions) {
+        return !decisions.contains(values) && decisions.stream().anyMatch(each -> each.startsWith(decision + "."));
+    }
+
+    public boolean hasPendingSetting(Collection<String> decisions) {
+        return !pending(decisions).isEmpty();
+    }
+
+    /** The decisions of the settings that are neither carried out nor rejected. */
+    public List<String> pending(Collection<String> decisions) {
+        List<String> pending = new ArrayList<>();
+        if (restore != null && restore.isPending(decisions)) {
+            pending.add(restore.decision());
         }
-        if (continueFrom != null) {
-            decisions.add(continueFrom.decision());
+        if (continueFrom != null && !decisions.contains(continueFrom.decision())) {
+            pending.add(continueFrom.decision());
         }
-        return decisions;
+        return pending;
     }
 }

@@ -8,7 +8,6 @@ import io.garboard.core.peer.wire.ManagedStatus;
 import io.garboard.core.peer.wire.ManagedStatus.State;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -18,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * Decides the leader's next membership change. A pure function of its components.
  *
  * <p>During a rolling restart nobody knows which {@code --initial-cluster} is the newer one. So a member is added if any running
- * member names it, and removed only if it does not name itself, or is gone and nobody names it.
+ * voter names it, and removed only if it does not name itself, or is gone and nobody names it.
  *
  * @param members as applied before the survey began
  * @param connected the ids that the leader reaches, and its own
@@ -65,36 +64,51 @@ record MembershipPolicy(
         return blocked == null ? new Idle("") : blocked;
     }
 
-    /** The peer URLs that some running member names. */
+    /** The peer URLs that some running voter names. */
     List<List<String>> wanted() {
         return running()
+                .filter(status -> voters().stream().anyMatch(voter -> voter.id() == status.getMemberId()))
                 .flatMap(status -> status.getWantedList().stream())
                 .<List<String>>map(ManagedMember::getPeerUrlsList)
                 .distinct()
                 .toList();
     }
 
+    /** Only a quorum can correct a wrong URL again, so the member must answer there first. That goes for the leader too. */
     private @Nullable Step updateUrls() {
+        Step blocked = null;
         for (ClusterMember member : members) {
             ManagedStatus status = statusOf(member);
             List<String> urls = status == null ? List.of() : Survey.ownUrls(status);
-            boolean moved = !urls.isEmpty() && at(urls) == null;
-            if (moved
-                    && (member.id() == own.getMemberId()
-                            || (authenticated
-                                    && Objects.equals(status, peers.answers().get(urls))))) {
+            if (status == null || urls.isEmpty() || at(urls) != null) {
+                continue;
+            }
+            ManagedStatus answer = peers.answers().get(urls);
+            boolean answers = answer != null
+                    && answer.getClusterId() == own.getClusterId()
+                    && answer.getMemberId() == member.id();
+            if (members.size() == 1 || (answers && (authenticated || member.id() == own.getMemberId()))) {
                 return change(Kind.UPDATE, member.id(), urls, "its peer URLs have changed");
+            } else if (!answers) {
+                blocked = new Idle("the new peer URLs " + urls + " are not used: "
+                        + peers.silence(ClusterGoal.member(status.getName(), urls)));
             }
         }
-        return null;
+        return blocked;
     }
 
     private @Nullable Step settleLearners() {
+        for (ClusterMember member : members) {
+            ManagedStatus status = statusOf(member);
+            if (member.learner() && status != null && Survey.ownUrls(status).isEmpty()) {
+                return remove(member, "the learner is leaving");
+            }
+        }
         for (ClusterMember learner : learners()) {
             ManagedStatus status = statusOf(learner);
             ManagedStatus emptied = emptied(learner);
-            if (emptied != null || (status != null && Survey.ownUrls(status).isEmpty())) {
-                return remove(learner, "the learner has started over, or is leaving");
+            if (emptied != null) {
+                return remove(learner, "the learner has started over");
             } else if (gone.contains(learner.id()) && !candidates().isEmpty()) {
                 return remove(learner, "the learner does not answer, and another member is waiting");
             } else if (status != null && isWorking(learner) && status.getAppliedIndex() >= caughtUpIndex) {
@@ -108,10 +122,11 @@ record MembershipPolicy(
 
     private @Nullable Step removeGone() {
         boolean allKnown =
-                members.stream().noneMatch(member -> connected.contains(member.id()) && statusOf(member) == null);
+                voters().stream().noneMatch(member -> connected.contains(member.id()) && statusOf(member) == null);
         for (ClusterMember member : members) {
             if (allKnown
                     && gone.contains(member.id())
+                    && !(member.learner() && member.isStarted())
                     && statusOf(member) == null
                     && !wanted().contains(urls(member))) {
                 return remove(member, "it is gone, and no member's --initial-cluster names it");
@@ -251,8 +266,12 @@ record MembershipPolicy(
         return members.stream().filter(member -> !member.learner()).toList();
     }
 
+    /** Those that are to become voters. One that no voter names was added by hand, as for backups, and is left alone. */
     private List<ClusterMember> learners() {
-        return members.stream().filter(ClusterMember::learner).toList();
+        List<List<String>> wanted = wanted();
+        return members.stream()
+                .filter(member -> member.learner() && wanted.contains(urls(member)))
+                .toList();
     }
 
     private static Idle backOff(ManagedStatus member) {
@@ -260,17 +279,17 @@ record MembershipPolicy(
                 member.getName() + " keeps losing its data, so its next replacement is delayed: check its disk");
     }
 
-    private static Change remove(ClusterMember member, String why) {
+    private Change remove(ClusterMember member, String why) {
         return change(Kind.REMOVE, member.id(), List.of(), why);
     }
 
-    private static Change change(Kind kind, long memberId, List<String> urls, String why) {
+    private Change change(Kind kind, long memberId, List<String> urls, String why) {
         return new Change(
                 MembershipChange.newBuilder()
                         .setKind(kind)
                         .setMemberId(memberId)
                         .addAllPeerUrls(urls)
-                        .setMaxLearners(kind == Kind.ADD_LEARNER ? 1 : 0)
+                        .setMaxLearners(kind == Kind.ADD_LEARNER ? members.size() - voters().size() + 1 : 0)
                         .build(),
                 why);
     }

@@ -1,6 +1,8 @@
 package io.garboard.core.selfmanaged;
 
 import io.garboard.core.cluster.ClusterMember;
+import io.garboard.core.datadir.DataDir;
+import io.garboard.core.datadir.Name;
 import io.garboard.core.member.MembershipControl;
 import io.garboard.core.node.NodeStatus;
 import io.garboard.core.peer.wire.ManagedMember;
@@ -9,10 +11,12 @@ import io.garboard.core.selfmanaged.Waiting.Reason;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -33,7 +37,9 @@ public final class Reconciler {
 
     private final String name;
     private final Supplier<ClusterGoal> goals;
-    private final MemberData data;
+    private final DataDir dir;
+    private final Backups backups;
+    private final SettingsWatch settings;
     private final MembershipControl member;
     private final LongSupplier nanoClock;
     private final Consumer<String> restart;
@@ -41,36 +47,48 @@ public final class Reconciler {
     private final LeaderReconciler leader;
 
     private volatile ClusterGoal goal;
-    private volatile List<String> decisions;
+
     private volatile boolean forming;
     /** When a leader was last seen or looked for. */
     private long soughtNanos;
 
     private long leaderSeenNanos;
     private boolean seekingLeader;
+    private boolean reconciling;
 
-    Reconciler(
+    /** Why a restore has replaced this data; empty if none has, and null until the store has been asked. */
+    private volatile @Nullable String superseded;
+
+    private long supersededNanos;
+
+    /** The leader of the members that this cluster was forced to continue without; empty if there is none. */
+    private String rival = "";
+
+    public Reconciler(
             String name,
             Supplier<ClusterGoal> goals,
-            MemberData data,
+            DataDir dir,
+            Backups backups,
             MembershipControl member,
             LongSupplier nanoClock,
             Consumer<String> restart)
             throws IOException {
         this.name = name;
         this.goals = goals;
-        this.data = data;
+        this.dir = dir;
+        this.backups = backups;
+        this.settings = new SettingsWatch(dir, backups, nanoClock);
         this.member = member;
         this.nanoClock = nanoClock;
         this.restart = restart;
         this.log = new WaitingLog(nanoClock);
         this.leader = new LeaderReconciler(member, nanoClock);
         this.goal = goals.get();
-        this.decisions = data.decisions();
-        this.forming = data.isForming();
+        this.forming = dir.has(Name.FORMING);
+        this.superseded = forming ? "" : null;
         this.soughtNanos = nanoClock.getAsLong();
         this.leaderSeenNanos = soughtNanos;
-        log.set(forming ? formingWait() : null);
+        log.set(ledWait());
     }
 
     /** What this member answers. Any thread. */
@@ -80,7 +98,8 @@ public final class Reconciler {
                 .setState(ManagedStatus.State.RUNNING)
                 .setName(name)
                 .addAllWanted(goal.members())
-                .addAllDecisions(decisions)
+                .addAllDecisions(settings.decisions())
+                .setRestoreId(settings.possibleRestoreId())
                 .setClusterId(member.clusterId())
                 .setMemberId(node.memberId())
                 .setLeader(node.isLeader())
@@ -95,10 +114,15 @@ public final class Reconciler {
 
     /**
      * False for new data until its member is a voter among a majority of the wanted number. Before that, a write could be
-     * acknowledged by a minority of the disks. Any thread.
+     * acknowledged by a minority of the disks. Also false for data that a restore has replaced. Any thread.
      */
     public boolean mayServe() {
-        return !forming;
+        return !forming && "".equals(superseded);
+    }
+
+    /** Whether a restore or continue-from setting has no effect, and the log says why. Any thread. */
+    public boolean ignoresSetting() {
+        return !settings.problem().isEmpty();
     }
 
     /** Null if the member waits for nothing. Any thread. */
@@ -109,16 +133,36 @@ public final class Reconciler {
     /** The peer URLs to ask for the next step; null if no step is due. */
     public @Nullable List<List<String>> targets() throws IOException {
         goal = goals.get();
+        member.alsoDial(goal.members().stream()
+                .collect(Collectors.toMap(ManagedMember::getName, ManagedMember::getPeerUrlsList)));
+        // Reading the backups must not delay the start.
+        boolean isFirst = superseded == null;
+        checkSuperseded();
+        checkFormed(member.status());
+        boolean restoring = !isFirst && settings.check(goal);
+        List<List<String>> urls = clusterTargets();
+        reconciling = urls != null;
+        if (!restoring) {
+            return urls;
+        }
+        return Stream.concat(wantedUrls(), urls == null ? Stream.empty() : urls.stream())
+                .distinct()
+                .toList();
+    }
+
+    private Stream<List<String>> wantedUrls() {
+        return goal.except(name).stream().map(ManagedMember::getPeerUrlsList);
+    }
+
+    private @Nullable List<List<String>> clusterTargets() throws IOException {
         NodeStatus node = member.status();
         long now = nanoClock.getAsLong();
-        checkRestore();
-        checkFormed(node);
         // A learner never times its leader out.
         boolean led = node.leaderId() != 0 && !node.isLearner();
         if (led) {
             soughtNanos = now;
             leaderSeenNanos = now;
-            log.set(forming ? formingWait() : null);
+            log.set(ledWait());
         }
         if (node.isLeader()) {
             dismissContinueFrom();
@@ -129,7 +173,7 @@ public final class Reconciler {
         }
         soughtNanos = now;
         return Stream.concat(
-                        goal.except(name).stream().<List<String>>map(ManagedMember::getPeerUrlsList),
+                        wantedUrls(),
                         member.members().stream()
                                 .filter(each -> each.id() != node.memberId())
                                 .map(MembershipPolicy::urls))
@@ -138,15 +182,26 @@ public final class Reconciler {
     }
 
     public void step(Survey peers) throws IOException {
+        if (settings.mustStop(status(), goal, peers)) {
+            restart.accept("restore " + Objects.requireNonNull(goal.restore()).id() + " is to be carried out");
+            return;
+        }
+        if (!reconciling || isOverruled(peers)) {
+            return;
+        }
         ClusterGoal.ContinueFrom continueFrom = pendingContinueFrom();
         if (!seekingLeader) {
             leader.step(status(), goal, peers);
         } else if (member.status().isLeader() || !peers.where(this::isOwnLeader).isEmpty()) {
-            log.set(forming ? formingWait() : null);
+            log.set(ledWait());
             leaderSeenNanos = nanoClock.getAsLong();
             dismissContinueFrom();
         } else if (continueFrom != null && nanoClock.getAsLong() - leaderSeenNanos >= LEADERLESS_NANOS) {
+            settings.record(continueFrom.leaderless());
             restart.accept("the cluster is to continue from " + continueFrom.member());
+        } else if (continueFrom == null && !peers.where(this::hasReplacedQuorum).isEmpty()) {
+            dir.add(Name.OBSOLETE);
+            restart.accept("the cluster has continued without this member, which will ask to rejoin");
         } else if (continueFrom == null) {
             log.set(diagnose(peers));
         }
@@ -158,17 +213,72 @@ public final class Reconciler {
                 && Survey.lists(peer, member.status().memberId());
     }
 
-    /** For a setting that has appeared in the cluster file since the start. */
-    private void checkRestore() {
-        ClusterGoal.Restore restore = goal.restore();
-        if (restore != null && !decisions.contains(restore.decision())) {
-            restart.accept("restore " + restore.id() + " is to be carried out");
+    /** Whether the peer leads a forced cluster that has taken over a majority of this member's voters, which so have no quorum. */
+    private boolean hasReplacedQuorum(ManagedStatus peer) {
+        List<ClusterMember> voters =
+                member.members().stream().filter(each -> !each.learner()).toList();
+        long taken = voters.stream()
+                .filter(voter -> peer.getMembersList().stream()
+                        .anyMatch(other -> other.getPeerUrlsList().equals(voter.peerUrls())))
+                .count();
+        return isForcedLeader(peer) && 2 * taken >= voters.size();
+    }
+
+    private boolean isForcedLeader(ManagedStatus peer) {
+        return peer.getLeader()
+                && peer.getClusterId() == member.clusterId()
+                && !isOwnLeader(peer)
+                && !member.isForcedOut(peer.getMemberId())
+                && peer.getDecisionsList().stream()
+                        .anyMatch(each -> ClusterGoal.ContinueFrom.wasCarriedOut(each)
+                                && !settings.decisions().contains(each));
+    }
+
+    /** Whether the members that this cluster was forced to continue without have a quorum after all. */
+    private boolean isOverruled(Survey peers) throws IOException {
+        List<ManagedStatus> leaders = peers.where(peer -> peer.getLeader()
+                && peer.getClusterId() == member.clusterId()
+                && member.isForcedOut(peer.getMemberId()));
+        rival = leaders.isEmpty() ? "" : leaders.get(0).getName();
+        ClusterGoal.ContinueFrom setting = goal.continueFrom();
+        // They had a leader when the setting came, so its reason never held.
+        if (setting != null
+                && leaders.stream().anyMatch(peer -> peer.getDecisionsList().contains(setting.decision()))) {
+            dir.add(Name.DIVERGED, Long.toHexString(member.status().memberId()));
+            restart.accept("continue-from " + setting.id() + " was a mistake: " + rival
+                    + " leads a quorum that was never lost");
         }
+        return !leaders.isEmpty();
+    }
+
+    /** An unreachable store keeps no member with data from serving, but does not lift a verdict either. */
+    private void checkSuperseded() {
+        long now = nanoClock.getAsLong();
+        if (superseded == null || (!superseded.isEmpty() && now - supersededNanos >= LEADERLESS_NANOS)) {
+            supersededNanos = now;
+            try {
+                superseded = backups.superseded();
+            } catch (IOException e) {
+                LOG.warn("cannot check whether a restore has replaced this member's data: {}", e.getMessage());
+                superseded = Objects.requireNonNullElse(superseded, "");
+            }
+        }
+    }
+
+    /** What a member that has a leader waits for. */
+    private @Nullable Waiting ledWait() {
+        String verdict = superseded;
+        if (verdict != null && !verdict.isEmpty()) {
+            return new Waiting(Reason.SUPERSEDED, verdict);
+        } else if (!rival.isEmpty()) {
+            return Waiting.severalClusters("this member, which continue-from has split off, and " + rival);
+        }
+        return forming ? formingWait() : null;
     }
 
     private ClusterGoal.@Nullable ContinueFrom pendingContinueFrom() {
         ClusterGoal.ContinueFrom setting = goal.continueFrom();
-        return setting == null || decisions.contains(setting.decision()) ? null : setting;
+        return setting == null || settings.decisions().contains(setting.decision()) ? null : setting;
     }
 
     /** Left pending, the setting would act at the next passing outage. */
@@ -176,8 +286,7 @@ public final class Reconciler {
         ClusterGoal.ContinueFrom setting = pendingContinueFrom();
         if (setting != null) {
             LOG.warn("continue-from {} is ignored for good: the cluster has a leader", setting.id());
-            data.record(setting.decision());
-            decisions = data.decisions();
+            settings.record(setting.decision());
         }
     }
 
@@ -187,7 +296,7 @@ public final class Reconciler {
                 .map(ClusterMember::id)
                 .toList();
         if (forming && voters.contains(node.memberId()) && voters.size() >= goal.majority()) {
-            data.formed();
+            dir.remove(Name.FORMING);
             forming = false;
         }
     }
@@ -201,8 +310,8 @@ public final class Reconciler {
     }
 
     private Waiting diagnose(Survey peers) {
-        List<ManagedStatus> rivals =
-                peers.where(peer -> Survey.hasUsableData(peer) && peer.getClusterId() != member.clusterId());
+        List<ManagedStatus> rivals = peers.where(peer ->
+                isForcedLeader(peer) || (Survey.hasUsableData(peer) && peer.getClusterId() != member.clusterId()));
         if (!rivals.isEmpty()) {
             return Waiting.severalClusters("this member and " + Survey.names(rivals));
         }

@@ -21,14 +21,13 @@ public record Survey(Map<List<String>, ManagedStatus> answers, Map<List<String>,
     }
 
     /** Null if there was no answer, or one from a member of another name: its DNS record may be stale. */
-    @Nullable
-    ManagedStatus of(ManagedMember member) {
+    public @Nullable ManagedStatus of(ManagedMember member) {
         ManagedStatus status = answers.get(member.getPeerUrlsList());
         return status != null && status.getName().equals(member.getName()) ? status : null;
     }
 
     /** Why {@link #of} is null. */
-    String silence(ManagedMember member) {
+    public String silence(ManagedMember member) {
         ManagedStatus other = answers.get(member.getPeerUrlsList());
         return member.getName() + " does not answer ("
                 + (other != null
@@ -37,30 +36,35 @@ public record Survey(Map<List<String>, ManagedStatus> answers, Map<List<String>,
                 + ")";
     }
 
-    List<ManagedStatus> where(Predicate<ManagedStatus> condition) {
+    public List<ManagedStatus> where(Predicate<ManagedStatus> condition) {
         return answers.values().stream().filter(condition).toList();
     }
 
-    static List<String> names(List<ManagedStatus> statuses) {
+    public static List<String> names(List<ManagedStatus> statuses) {
         return statuses.stream().map(ManagedStatus::getName).distinct().sorted().toList();
     }
 
     /** The name of the one that has applied the most. There must be one. */
-    static String newest(List<ManagedStatus> statuses) {
+    public static String newest(List<ManagedStatus> statuses) {
         return Collections.max(statuses, Comparator.comparingLong(ManagedStatus::getAppliedIndex))
                 .getName();
     }
 
-    static boolean hasUsableData(ManagedStatus status) {
+    public static boolean hasUsableData(ManagedStatus status) {
         return status.getState() == ManagedStatus.State.RUNNING || status.getState() == ManagedStatus.State.STOPPED;
     }
 
-    static boolean lists(ManagedStatus status, long memberId) {
+    public static boolean lists(ManagedStatus status, long memberId) {
         return status.getMembersList().stream().anyMatch(member -> member.getId() == memberId);
     }
 
+    /** Whether a running member counts the other among its cluster. */
+    public static boolean isSameCluster(ManagedStatus one, ManagedStatus other) {
+        return one.getClusterId() == other.getClusterId() && lists(one, other.getMemberId());
+    }
+
     /** The member's peer URLs in its own configuration; empty if that does not name it. */
-    static List<String> ownUrls(ManagedStatus status) {
+    public static List<String> ownUrls(ManagedStatus status) {
         return status.getWantedList().stream()
                 .filter(member -> member.getName().equals(status.getName()))
                 .<List<String>>map(ManagedMember::getPeerUrlsList)

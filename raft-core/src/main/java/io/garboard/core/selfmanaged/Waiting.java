@@ -22,16 +22,18 @@ public record Waiting(Reason reason, String text) {
         RESTORE,
         CONTINUE_FROM,
         CONFIGURATION,
-        UNWANTED;
+        UNWANTED,
+        DISK,
+        SUPERSEDED;
 
         public String label() {
             return name().toLowerCase(Locale.ROOT);
         }
     }
 
-    static final String RESTORE_SETTING = "restore: {id: NAME}";
+    public static final String RESTORE_SETTING = "restore: {id: NAME}";
 
-    static Waiting noQuorum(String finding, String survivor) {
+    public static Waiting noQuorum(String finding, String survivor) {
         return new Waiting(
                 Reason.NO_QUORUM,
                 "the cluster has no quorum: " + finding + ". Bring back the missing members with their disks. If these"
@@ -39,7 +41,7 @@ public record Waiting(Reason reason, String text) {
                         + "} or " + RESTORE_SETTING + "; both can lose acknowledged writes");
     }
 
-    static Waiting severalClusters(String finding) {
+    public static Waiting severalClusters(String finding) {
         return new Waiting(
                 Reason.SEVERAL_CLUSTERS,
                 finding + " belong to different clusters. Check --initial-cluster, then stop the stale members and move"

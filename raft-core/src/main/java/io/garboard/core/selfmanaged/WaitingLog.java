@@ -7,7 +7,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Holds what a member waits for, and logs it when it changes and once a minute. Set by one thread, read by any. */
-final class WaitingLog {
+public final class WaitingLog {
 
     private static final Logger LOG = LoggerFactory.getLogger(WaitingLog.class);
     private static final long REPEAT_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -16,16 +16,15 @@ final class WaitingLog {
     private volatile @Nullable Waiting current;
     private long loggedNanos;
 
-    WaitingLog(LongSupplier nanoClock) {
+    public WaitingLog(LongSupplier nanoClock) {
         this.nanoClock = nanoClock;
     }
 
-    @Nullable
-    Waiting current() {
+    public @Nullable Waiting current() {
         return current;
     }
 
-    void set(@Nullable Waiting waiting) {
+    public void set(@Nullable Waiting waiting) {
         long now = nanoClock.getAsLong();
         if (waiting != null && !waiting.equals(current)) {
             // Every ordinary founding and replacement passes through some of these.

@@ -1,7 +1,7 @@
 /**
- * {@code --self-managed}: members that form, replace, resize and restore their cluster. {@link StartPolicy} and {@link
- * MembershipPolicy} decide; {@link Startup} and {@link Reconciler} carry that out. Nothing here starts a thread or opens a
- * connection, so the simulation runs all of it.
+ * {@code --self-managed}, while the member runs: {@link MembershipPolicy} decides how the leader replaces and resizes, and {@link
+ * Reconciler} carries that out. How such a member starts is in {@code io.garboard.core.startup}. Nothing here starts a thread or
+ * opens a connection, so the simulation runs all of it.
  */
 @NullMarked
 package io.garboard.core.selfmanaged;

@@ -27,16 +27,16 @@ final class IncomingFiles {
     private static final long RESERVE_BYTES = 64L << 20;
 
     private final SnapshotIdentity identity;
-    private final EngineSlots engines;
+
     private final Disk disk;
     private final Path directory;
     /** Names of files that a former process was taking a snapshot into. Guarded by itself. */
     private final List<String> leftOvers = new ArrayList<>();
 
     /** @param directory exists */
-    IncomingFiles(SnapshotIdentity identity, EngineSlots engines, Disk disk, Path directory) throws IOException {
+    IncomingFiles(SnapshotIdentity identity, Disk disk, Path directory) throws IOException {
         this.identity = identity;
-        this.engines = engines;
+
         this.disk = disk;
         this.directory = directory;
         for (String name : disk.list(directory)) {
@@ -79,7 +79,7 @@ final class IncomingFiles {
     /** The engine takes about as much as the file: keys are stored once, pages are not quite full. */
     private void requireRoom(long sizeBytes, long fromByte) throws IOException {
         long neededBytes = sizeBytes - fromByte + sizeBytes * 3 / 2 + RESERVE_BYTES;
-        long usableBytes = Math.min(disk.usableBytes(directory), engines.usableBytes());
+        long usableBytes = disk.usableBytes(directory);
         if (usableBytes < neededBytes) {
             throw new IOException("not enough disk space for a snapshot in " + directory + ": usableBytes="
                     + usableBytes + " neededBytes=" + neededBytes);

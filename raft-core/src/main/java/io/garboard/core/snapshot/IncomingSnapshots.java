@@ -50,7 +50,7 @@ public final class IncomingSnapshots {
         /** The first entry in the log. */
         long logFirstIndex();
 
-        /** Whether there is a state again, and a log that has everything else. */
+        /** Whether there is a leader, a state, and an fsynced log that has everything else. */
         default boolean isWhole() {
             return true;
         }
@@ -87,10 +87,10 @@ public final class IncomingSnapshots {
             throws IOException {
         this.identity = identity;
         this.installer = installer;
-        this.files = new IncomingFiles(identity, installer.engines(), disk, installer.directory());
+        this.files = new IncomingFiles(identity, disk, installer.directory());
         files.deleteLeftOvers(environment.appliedIndex());
         this.worker = worker;
-        this.builder = new SnapshotBuilder(installer.engines(), lessor, () -> stopping);
+        this.builder = new SnapshotBuilder(installer, lessor, () -> stopping);
         this.environment = environment;
     }
 
@@ -249,7 +249,7 @@ public final class IncomingSnapshots {
 
     private void deleteNext() {
         try {
-            installer.engines().delete(EngineSlots.Slot.NEXT);
+            installer.discardNext();
         } catch (IOException e) {
             LOG.warn("failed to delete an unused storage engine: {}", e.toString());
         }
@@ -260,6 +260,11 @@ public final class IncomingSnapshots {
     /** Whether the engine was damaged, and the one in its place does not have everything yet. */
     public boolean isRebuilding() {
         return installer.isRebuilding();
+    }
+
+    /** At start: keeps a copy of the WAL until a repair is complete. */
+    public void keepWal() throws IOException {
+        installer.keepWal();
     }
 
     /** Whether another voter has the data too. Any thread. */
@@ -300,8 +305,8 @@ public final class IncomingSnapshots {
         }
         try {
             files.deleteLeftOvers(applied);
-            if (installer.finish(environment.logFirstIndex()) && installer.isRebuilding() && environment.isWhole()) {
-                installer.rebuilt();
+            if (installer.finish(environment.logFirstIndex()) && environment.isWhole()) {
+                installer.whole();
             }
         } catch (IOException e) {
             LOG.warn("cannot delete leftover snapshot files yet: {}", e.getMessage());

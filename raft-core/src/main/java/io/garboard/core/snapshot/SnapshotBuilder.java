@@ -3,7 +3,6 @@ package io.garboard.core.snapshot;
 import io.garboard.core.lease.LeaseTable;
 import io.garboard.core.lease.Lessor;
 import io.garboard.core.mvcc.LoadedKeySpace;
-import io.garboard.core.snapshot.EngineSlots.Slot;
 import io.garboard.core.storage.AppliedPosition;
 import io.garboard.core.storage.EngineLoader;
 import io.garboard.core.storage.EngineLoader.EngineFailure;
@@ -26,19 +25,19 @@ final class SnapshotBuilder {
 
     private static final int READ_BYTES = 1 << 20;
 
-    private final EngineSlots engines;
+    private final EngineInstaller installer;
     private final Lessor lessor;
     private final BooleanSupplier stopping;
 
     /** @param stopping whether the member stops, and does not need the engine any more */
-    SnapshotBuilder(EngineSlots engines, Lessor lessor, BooleanSupplier stopping) {
-        this.engines = engines;
+    SnapshotBuilder(EngineInstaller installer, Lessor lessor, BooleanSupplier stopping) {
+        this.installer = installer;
         this.lessor = lessor;
         this.stopping = stopping;
     }
 
     /**
-     * Builds into {@link Slot#NEXT}, in place of whatever is there; when it returns, the engine is closed and on disk.
+     * Builds into {@code engine.next}, in place of whatever is there; when it returns, the engine is closed and on disk.
      *
      * @param walId of the WAL that the engine belongs to; empty for none
      * @throws SnapshotDamagedException if the file is not whole
@@ -47,8 +46,7 @@ final class SnapshotBuilder {
      */
     PreparedSnapshot build(DiskFile file, long fromMemberId, long leaderTerm, String walId)
             throws IOException, StorageException {
-        engines.delete(Slot.NEXT);
-        StateMachineStorage engine = engines.open(Slot.NEXT);
+        StateMachineStorage engine = installer.openNext();
         try {
             SnapshotMetadata metadata = fill(file, engine, walId);
             try (ReadView view = engine.openReadView()) {

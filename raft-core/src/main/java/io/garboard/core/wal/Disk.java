@@ -11,7 +11,7 @@ public interface Disk {
     /** Makes the directory, and those above it, if it is not there. */
     void createDirectories(Path directory) throws IOException;
 
-    /** The names of the files in a directory, in any order; none if there is no directory. */
+    /** The names of the files and directories in a directory, in any order; none if there is no directory. */
     List<String> list(Path directory) throws IOException;
 
     /** Makes an empty file, in place of any that is there. */
@@ -20,11 +20,25 @@ public interface Disk {
     /** Opens a file that exists, to read and write. */
     DiskFile open(Path file) throws IOException;
 
-    /** Atomic, and durable once {@link #forceDirectory} returns. An open file stays open. */
+    default DiskFile openReadOnly(Path file) throws IOException {
+        return open(file);
+    }
+
+    /**
+     * Atomic, and durable once {@link #forceDirectory} returns. An open file stays open. A directory replaces only an empty one.
+     */
     void rename(Path from, Path to) throws IOException;
 
     /** It is no error if there is none. */
     void delete(Path file) throws IOException;
+
+    /** Deletes a directory with all that is in it, if it exists. A crash may leave a part of it. */
+    default void deleteTree(Path directory) throws IOException {
+        for (String name : list(directory)) {
+            deleteTree(directory.resolve(name));
+        }
+        delete(directory);
+    }
 
     /** Makes renames, new files and deletions in the directory durable. */
     void forceDirectory(Path directory) throws IOException;

@@ -21,7 +21,7 @@ final class SegmentChain implements Closeable {
 
     private static final Logger LOG = LoggerFactory.getLogger(SegmentChain.class);
 
-    private static final String FORCE_FAILED = "force-failed";
+    private static final String FORCE_FAILED = WriteAheadLog.FSYNC_FAILED_NAME;
 
     /** A segment with its header, which has no name yet: a crash leaves nothing of it. */
     record Unpublished(Path temporaryPath, DiskFile file, Segment segment) {}

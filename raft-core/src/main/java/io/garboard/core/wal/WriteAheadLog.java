@@ -25,7 +25,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WriteAheadLog implements LogReader, Closeable {
 
-    private static final String LOCK_NAME = "wal.lock";
+    public static final String LOCK_NAME = "wal.lock";
+    public static final String FSYNC_FAILED_NAME = "force-failed";
+
     private static final int STAGING_BYTES = 256 << 10;
     private static final int STAGING_BYTES_KEPT = 4 << 20;
 
@@ -79,7 +81,7 @@ public final class WriteAheadLog implements LogReader, Closeable {
         for (String name : Recovery.segmentNames(disk, directory)) {
             Path path = directory.resolve(name);
             ByteBuffer header = ByteBuffer.allocate(Segment.Header.BYTES);
-            try (DiskFile file = disk.open(path)) {
+            try (DiskFile file = disk.openReadOnly(path)) {
                 file.read(header, 0);
             }
             try {

@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import io.garboard.core.command.Command;
+import io.garboard.core.datadir.MemoryEngines;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.node.CommittedEntries;
 import io.garboard.core.node.Proposal;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
-import io.garboard.core.snapshot.MemoryEngineSlots;
 import io.garboard.core.storage.BufferLimits;
 import io.garboard.core.wal.FaultDisk;
 import io.garboard.etcd.rpc.TxnRequest;
@@ -81,7 +81,7 @@ class HostileCommandsTest {
     private static StateFixture open(long memberId) throws Exception {
         return new StateFixture(
                 memberId,
-                new MemoryEngineSlots(),
+                new MemoryEngines(),
                 new FaultDisk(),
                 new FakeSnapshotNetwork(new SplittableRandom(1), () -> {
                     throw new AssertionError("no snapshot is sent");

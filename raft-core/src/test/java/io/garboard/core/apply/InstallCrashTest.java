@@ -3,9 +3,9 @@ package io.garboard.core.apply;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.garboard.core.command.Command;
+import io.garboard.core.datadir.MemoryEngines;
 import io.garboard.core.raft.Message;
 import io.garboard.core.snapshot.DyingDisk;
-import io.garboard.core.snapshot.MemoryEngineSlots;
 import io.garboard.core.storage.BufferLimits;
 import io.garboard.core.wal.FaultDisk;
 import java.util.ArrayList;
@@ -49,9 +49,9 @@ class InstallCrashTest {
     private Outcome run(int changes, boolean machine) throws Exception {
         SplittableRandom random = new SplittableRandom(changes * 2L + (machine ? 1 : 0));
         FakeSnapshotNetwork network = new FakeSnapshotNetwork(random, () -> receiver[0].incoming);
-        StateFixture leader = new StateFixture(1, new MemoryEngineSlots(), new FaultDisk(), network, SMALL);
+        StateFixture leader = new StateFixture(1, new MemoryEngines(), new FaultDisk(), network, SMALL);
         fill(leader, random);
-        MemoryEngineSlots site = new MemoryEngineSlots();
+        MemoryEngines site = new MemoryEngines();
         FaultDisk disk = new FaultDisk();
         StateFixture follower = new StateFixture(2, site, new DyingDisk(disk, site), network, SMALL);
         receiver[0] = follower;
@@ -91,7 +91,7 @@ class InstallCrashTest {
         leader.settle();
         restarted.settle();
         assertThat(restarted.picture()).isEqualTo(leader.picture());
-        assertThat(disk.list(java.nio.file.Path.of("/disk/snap"))).noneMatch(name -> name.equals("INSTALL"));
+        assertThat(disk.list(StateFixture.DIRECTORY)).noneMatch(name -> name.equals("INSTALL"));
         // And it goes on with the next one.
         fill(leader, random);
         assertThat(transfer(leader, restarted)).isTrue();
@@ -133,7 +133,7 @@ class InstallCrashTest {
             // What dies after this changes nothing any more.
             follower.site.change();
             return true;
-        } catch (IllegalStateException | MemoryEngineSlots.DiedException e) {
+        } catch (IllegalStateException | MemoryEngines.DiedException e) {
             return false;
         }
     }

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.command.Command;
+import io.garboard.core.datadir.MemoryEngines;
 import io.garboard.core.mvcc.AnswerBudget;
 import io.garboard.core.mvcc.RevisionEvents;
 import io.garboard.core.raft.Message;
-import io.garboard.core.snapshot.MemoryEngineSlots;
 import io.garboard.core.storage.BufferLimits;
 import io.garboard.core.wal.FaultDisk;
 import io.garboard.etcd.rpc.RangeRequest;
@@ -54,8 +54,8 @@ final class InstallRun {
         commands = new RandomCommands(random.split());
         StateFixture[] receiver = new StateFixture[1];
         network = new FakeSnapshotNetwork(random.split(), () -> receiver[0].incoming);
-        leader = new StateFixture(LEADER, new MemoryEngineSlots(), new FaultDisk(), network, SMALL);
-        follower = new StateFixture(FOLLOWER, new MemoryEngineSlots(), new FaultDisk(), network, SMALL);
+        leader = new StateFixture(LEADER, new MemoryEngines(), new FaultDisk(), network, SMALL);
+        follower = new StateFixture(FOLLOWER, new MemoryEngines(), new FaultDisk(), network, SMALL);
         receiver[0] = follower;
         follower.encryption.listen(state -> revisionAtEncryption = follower.store.currentRevision());
     }

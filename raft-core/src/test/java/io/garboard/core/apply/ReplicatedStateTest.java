@@ -5,15 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.garboard.core.command.Command;
+import io.garboard.core.datadir.MemoryEngines;
 import io.garboard.core.node.CommittedEntries;
 import io.garboard.core.node.Proposal;
 import io.garboard.core.node.StateMachine.CommittedEntry;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
-import io.garboard.core.snapshot.EngineSlots.Slot;
-import io.garboard.core.snapshot.MemoryEngineSlots;
 import io.garboard.core.storage.BufferLimits;
-import io.garboard.core.storage.InMemoryStorage;
 import io.garboard.core.wal.FaultDisk;
 import io.garboard.etcd.rpc.PutRequest;
 import java.util.ArrayList;
@@ -26,7 +24,7 @@ class ReplicatedStateTest {
     /** However many entries come at a time: what they write waits in memory, and for some of them there is no room yet. */
     @Test
     void rowsGoToTheEngineBetweenEntries() throws Exception {
-        MemoryEngineSlots engines = new MemoryEngineSlots();
+        MemoryEngines engines = new MemoryEngines();
         StateFixture member = new StateFixture(
                 1,
                 engines,
@@ -51,7 +49,7 @@ class ReplicatedStateTest {
         }
         member.threads.runAll();
         assertThat(refused).isEqualTo(3);
-        assertThat(((InMemoryStorage) engines.open(Slot.CURRENT)).commits()).isEqualTo(10);
+        assertThat(engines.of(member.dir).commits()).isEqualTo(10);
         assertThat(member.storage.committed().index()).isEqualTo(10);
         assertThat(member.store.currentRevision()).isEqualTo(601);
     }

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.garboard.core.command.Command;
+import io.garboard.core.datadir.MemoryEngines;
 import io.garboard.core.peer.PeerNetwork;
-import io.garboard.core.snapshot.MemoryEngineSlots;
 import io.garboard.core.storage.BufferLimits;
 import io.garboard.core.wal.FaultDisk;
 import io.garboard.etcd.rpc.CompactionRequest;
@@ -23,7 +23,7 @@ class ScheduledCompactionsTest {
     @Test
     void stepsRestAlsoIfTheLoopDoesNot() throws Exception {
         StateFixture member =
-                new StateFixture(1, new MemoryEngineSlots(), new FaultDisk(), PeerNetwork.NONE, BufferLimits.DEFAULT);
+                new StateFixture(1, new MemoryEngines(), new FaultDisk(), PeerNetwork.NONE, BufferLimits.DEFAULT);
         List<Command> commands = new ArrayList<>();
         for (int i = 0; i < REVISIONS; i++) {
             commands.add(Command.newBuilder()

@@ -8,10 +8,13 @@ import io.garboard.core.auth.AuthStore;
 import io.garboard.core.auth.SimpleTokens;
 import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.command.Command;
+import io.garboard.core.datadir.DataDir;
+import io.garboard.core.datadir.MemoryEngines;
 import io.garboard.core.encryption.EncryptionStore;
 import io.garboard.core.lease.Lessor;
 import io.garboard.core.lease.Lessor.LeaseStatus;
 import io.garboard.core.lease.LessorConfig;
+import io.garboard.core.member.bootstrap.MemberStorage;
 import io.garboard.core.membership.ClusterMembership;
 import io.garboard.core.membership.CommandFormat;
 import io.garboard.core.metrics.DurationObserver;
@@ -25,9 +28,9 @@ import io.garboard.core.quota.QuotaStore;
 import io.garboard.core.raft.Message;
 import io.garboard.core.snapshot.EngineInstaller;
 import io.garboard.core.snapshot.IncomingSnapshots;
-import io.garboard.core.snapshot.MemoryEngineSlots;
 import io.garboard.core.snapshot.OutgoingSnapshots;
 import io.garboard.core.snapshot.SnapshotIdentity;
+import io.garboard.core.startup.TestHost;
 import io.garboard.core.storage.AppliedPosition;
 import io.garboard.core.storage.BufferLimits;
 import io.garboard.core.storage.BufferedStorage;
@@ -59,11 +62,12 @@ final class StateFixture {
 
     static final long CLUSTER_ID = 77;
     private static final AtomicLong FILE_IDS = new AtomicLong();
-    private static final Path DIRECTORY = Path.of("/disk/snap");
+    static final Path DIRECTORY = Path.of("/disk/member/snap");
 
     final long memberId;
-    final MemoryEngineSlots site;
+    final MemoryEngines site;
     final Disk disk;
+    final DataDir dir;
     final SteppedThreads threads = new SteppedThreads();
     final Lessor lessor;
     final AlarmStore alarms = new AlarmStore();
@@ -84,28 +88,24 @@ final class StateFixture {
     long logFirstIndex;
     private final CommandExecutor executor;
 
-    StateFixture(long memberId, MemoryEngineSlots site, Disk disk, PeerNetwork network, BufferLimits limits)
+    StateFixture(long memberId, MemoryEngines site, Disk disk, PeerNetwork network, BufferLimits limits)
             throws IOException, StorageException {
         this(memberId, site, disk, network, limits, 64 << 20);
     }
 
     StateFixture(
-            long memberId,
-            MemoryEngineSlots site,
-            Disk disk,
-            PeerNetwork network,
-            BufferLimits limits,
-            long answerBytes)
+            long memberId, MemoryEngines site, Disk disk, PeerNetwork network, BufferLimits limits, long answerBytes)
             throws IOException, StorageException {
         this.memberId = memberId;
         this.site = site;
         this.disk = disk;
-        EngineInstaller installer = new EngineInstaller(site, disk, DIRECTORY);
-        installer.recover();
+        dir = DataDir.of(disk, Path.of("/disk"), null);
+        MemberStorage opened = TestHost.open(dir, site.on(disk));
+        EngineInstaller installer = opened.installer();
         recovered = installer.unfinished();
         Headers headers = new Headers(CLUSTER_ID, memberId);
         storage = new BufferedStorage(
-                installer.open(),
+                opened.engine(),
                 limits,
                 new EngineCommitLoop(
                         threads, threads::nanoTime, DurationObserver.NONE, (failure, attempts) -> Decision.STOP));

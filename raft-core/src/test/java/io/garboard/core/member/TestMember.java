@@ -6,8 +6,9 @@ import com.google.protobuf.ByteString;
 import io.garboard.core.apply.ApplyConfig;
 import io.garboard.core.auth.PlainPasswords;
 import io.garboard.core.compaction.AutoCompaction;
+import io.garboard.core.datadir.DataDir;
+import io.garboard.core.datadir.MemoryEngines;
 import io.garboard.core.lease.LessorConfig;
-import io.garboard.core.member.bootstrap.MemberStorage;
 import io.garboard.core.member.state.ClusterSettings;
 import io.garboard.core.member.state.MemberConfig;
 import io.garboard.core.member.state.MemberEnvironment;
@@ -18,9 +19,9 @@ import io.garboard.core.node.RaftNode;
 import io.garboard.core.peer.PeerNetwork;
 import io.garboard.core.quota.SpaceConfig;
 import io.garboard.core.service.MemberMetric;
-import io.garboard.core.snapshot.EngineSlots;
-import io.garboard.core.snapshot.MemoryEngineSlots;
+import io.garboard.core.startup.TestHost;
 import io.garboard.core.storage.BufferLimits;
+import io.garboard.core.wal.FileDisk;
 import io.garboard.core.wal.WalOptions;
 import io.garboard.core.watch.WatchConfig;
 import io.garboard.etcd.mvcc.KeyValue;
@@ -38,7 +39,6 @@ import io.garboard.etcd.wire.RangeResponse;
 import io.garboard.spi.storage.StateMachineStorage;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -52,7 +52,7 @@ final class TestMember {
 
     final String name;
     final long id;
-    final MemoryEngineSlots engines = new MemoryEngineSlots();
+    final MemoryEngines engines = new MemoryEngines();
 
     /** Why it was told to stop for good. */
     final CompletableFuture<String> removed = new CompletableFuture<>();
@@ -105,11 +105,11 @@ final class TestMember {
                 space,
                 PlainPasswords.CONFIG);
         MemberEnvironment environment = environment();
-        Path snapshots = Files.createDirectories(directory.resolve("snap"));
+
         running = RaftMember.start(
                 config,
                 environment,
-                MemberStorage.open(engines, environment.disk(), snapshots, false),
+                TestHost.open(dir(), engines.on(environment.disk())),
                 AutoCompaction.off(),
                 MemberObservers.NONE,
                 (reason, cause) -> {
@@ -152,7 +152,11 @@ final class TestMember {
 
     /** What it stores, which a test may change behind its back. */
     StateMachineStorage engine() {
-        return engines.open(EngineSlots.Slot.CURRENT);
+        return engines.of(dir());
+    }
+
+    DataDir dir() {
+        return DataDir.of(new FileDisk(), directory, directory.resolve("wal"));
     }
 
     boolean runs() {

@@ -148,6 +148,37 @@ class MembershipPolicyTest {
     }
 
     @Test
+    void aLearnerThatNoVoterNamesIsLeftAloneAndBlocksNothing() {
+        members.add(new ClusterMember(6, "m6", urls(6), List.of(), true));
+        runs(6, 6);
+        assertThat(decide(10)).isEqualTo("Idle[obstacle=]");
+
+        isGone(6);
+        emptied(4);
+        assertThat(decide(10)).isEqualTo("REMOVE 4");
+        members.remove(3);
+        assertThat(decide(10)).isEqualTo("ADD_LEARNER 104");
+    }
+
+    @Test
+    void newPeerUrlsAreCommittedOnlyIfTheMemberAnswersThere() {
+        for (long id : new long[] {1, 2}) {
+            List<String> moved = List.of("https://moved" + id);
+            ManagedStatus before = answers.get(urls(id));
+            ManagedStatus after = before.toBuilder()
+                    .setWanted((int) id - 1, ClusterGoal.member("m" + id, moved))
+                    .build();
+            answers.put(urls(id), after);
+            assertThat(decide(10)).contains("are not used");
+
+            answers.put(moved, after);
+            assertThat(decide(10)).isEqualTo("UPDATE " + id);
+            answers.remove(moved);
+            answers.put(urls(id), before);
+        }
+    }
+
+    @Test
     void theBackoffDoublesUpToTenMinutesAndIsForgotten() {
         ReplacementBackoff backoff = new ReplacementBackoff();
         List<Long> delays = new ArrayList<>();

@@ -45,7 +45,8 @@ final class Faults {
             often(1, this::refuseConnections);
         }
         if (setting.diskFaults()) {
-            often(1, this::failDisk);
+            often(1, () -> failDisk(any()));
+            often(1, this::failAllDisks);
             often(3, this::failForces);
             often(1, this::fillDisk);
             often(8, this::rot);
@@ -245,8 +246,12 @@ final class Faults {
         });
     }
 
-    private void failDisk() {
-        SimulatedMember member = any();
+    /** Shared storage fails. */
+    private void failAllDisks() {
+        simulation.memberIds().forEach(id -> failDisk(simulation.member(id)));
+    }
+
+    private void failDisk(SimulatedMember member) {
         note(member.id, "disk fails");
         member.disk.setFailing(true);
         simulation.schedule.after(span(), () -> member.disk.setFailing(false));

@@ -3,8 +3,9 @@ package io.garboard.core.simulation;
 import static io.garboard.core.simulation.Violation.require;
 
 import io.garboard.core.cluster.ClusterMember;
+import io.garboard.core.datadir.KeptCopy;
 import io.garboard.core.selfmanaged.ClusterGoal;
-import io.garboard.core.selfmanaged.Startup;
+import io.garboard.core.startup.Startup;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -89,6 +90,14 @@ final class ManagedChecks {
     /** The operator has accepted that what the survivor lacks is lost. */
     void forced(ManagedMachine survivor, long clusterId) {
         require(!continued.contains(survivor.goal.continueFrom().id()), survivor.name + " is forced to continue again");
+        if (simulation.faults.isMistaken(survivor.goal.continueFrom())) {
+            require(
+                    simulation.isCut(survivor, simulation.machines.get((survivor.number + 1) % simulation.size)),
+                    survivor.name + " is forced beside a quorum that it reaches");
+            survivor.splitOff = true;
+            return;
+        }
+        survivor.dropsDamagedRows = false;
         Cluster cluster = clusters.get(clusterId);
         cluster.keys.clear();
         cluster.membersIndex = 0;
@@ -98,11 +107,13 @@ final class ManagedChecks {
 
     void started(ManagedMachine machine, Startup.Plan plan) {
         simulation.trace.add(machine.number + 1, "runs", Long.toHexString(machine.identity.memberId()));
-        if (plan.rules().forceNew()) {
+        if (plan.settings().forceNew()) {
             continued.add(machine.goal.continueFrom().id());
-            simulation.count("continuations");
-        } else if (plan.first() != null && plan.first().settings().founders().isEmpty()) {
-            simulation.count(machine.hasSetAside() ? "joins after setting data aside" : "joins");
+            simulation.count(machine.splitOff ? "mistaken continuations" : "continuations");
+        } else if (!plan.settings().remotes().isEmpty()) {
+            simulation.count(machine.copies().isEmpty() ? "joins" : "joins after setting data aside");
+        } else if (machine.copies().stream().anyMatch(KeptCopy::temporary)) {
+            simulation.count("rebuilds");
         }
     }
 
@@ -111,7 +122,7 @@ final class ManagedChecks {
         Cluster cluster = clusters.get(life.machine.identity.clusterId());
         long index = life.member.membership().status().appliedIndex();
         List<ClusterMember> members = life.member.membership().members();
-        if (!life.member.membership().status().isLeader() || index <= cluster.membersIndex) {
+        if (life.machine.splitOff || !life.member.membership().status().isLeader() || index <= cluster.membersIndex) {
             return;
         }
         require(members.stream().filter(ClusterMember::learner).count() <= 1, "two members are added at once");
@@ -131,6 +142,10 @@ final class ManagedChecks {
     }
 
     void acknowledged(ManagedLife life, String key) {
+        simulation.lastCopies.acknowledged(key);
+        if (life.machine.splitOff) {
+            return;
+        }
         look(life);
         Cluster cluster = clusters.get(life.machine.identity.clusterId());
         require(current == null || cluster.generation >= current.generation, "two clusters acknowledge writes");

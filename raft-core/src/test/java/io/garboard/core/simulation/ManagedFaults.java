@@ -2,6 +2,7 @@ package io.garboard.core.simulation;
 
 import io.garboard.core.selfmanaged.ClusterGoal;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
@@ -21,11 +22,15 @@ final class ManagedFaults {
     /** Whether members that were off have missed a restore, and hold another cluster's data. */
     boolean mayHaveStaleMembers;
 
+    /** Whether a row has changed on some disk. */
+    boolean hasRotted;
+
     private final ManagedSimulation simulation;
     private final SplittableRandom random;
     private boolean resizing;
     private boolean restoring;
     private int restores;
+    private int mistakes;
 
     ManagedFaults(ManagedSimulation simulation, SplittableRandom random) {
         this.simulation = simulation;
@@ -64,7 +69,7 @@ final class ManagedFaults {
     }
 
     private void strike(ManagedMachine machine) {
-        switch (random.nextInt(16)) {
+        switch (random.nextInt(21)) {
             case 0, 1 -> simulation.died(machine, random.nextBoolean(), "is killed");
             case 2, 3 -> isolate(machine);
             case 4, 5 -> simulation.cuts.clear();
@@ -73,6 +78,11 @@ final class ManagedFaults {
             case 11 -> loseEverything();
             case 12, 13 -> resize(1 + 2 * random.nextInt(3));
             case 14 -> restore();
+            case 15 -> failAllDisks();
+            case 16 -> rot(List.of(machine));
+            case 17 -> rot(simulation.machines);
+            case 18 -> continueByMistake(machine);
+            case 19 -> restoreByMistake();
             default -> simulation.store.hasRival = random.nextBoolean();
         }
     }
@@ -97,11 +107,7 @@ final class ManagedFaults {
         }
         boolean whole = random.nextInt(3) > 0;
         simulation.died(machine, true, whole ? "loses its disk" : "loses its WAL");
-        if (whole) {
-            machine.wipe();
-        } else {
-            machine.loseWal();
-        }
+        simulation.lastCopies.destroy(whole ? machine::wipe : machine::loseWal);
     }
 
     private boolean survivesWithout(ManagedMachine machine) {
@@ -120,9 +126,96 @@ final class ManagedFaults {
         if (!resizing && !restoring) {
             for (ManagedMachine machine : simulation.machines) {
                 simulation.died(machine, true, "loses its disk, as all do");
-                machine.wipe();
+                simulation.lastCopies.destroy(machine::wipe);
             }
         }
+    }
+
+    /** Shared storage fails for a while, through several restarts. No byte changes. */
+    private void failAllDisks() {
+        simulation.trace.add(0, "FAULT", "all disks fail");
+        simulation.count("storage outages");
+        simulation.machines.forEach(machine -> machine.disk.setFailing(true));
+        simulation.runFor(random.nextLong(30 * SECOND));
+        simulation.machines.forEach(machine -> machine.disk.setFailing(false));
+        simulation.lastCopies.check();
+    }
+
+    private void rot(List<ManagedMachine> machines) {
+        if (gentle || resizing || restoring) {
+            return;
+        }
+        for (ManagedMachine machine : machines) {
+            if (!machine.off && !machine.dropsDamagedRows) {
+                simulation.died(machine, true, "has a corrupt row");
+                SimulatedEngine.Files engine = machine.site.current();
+                simulation.lastCopies.destroy(() -> hasRotted |= engine != null && engine.rotOldestWrite());
+            }
+        }
+    }
+
+    boolean isMistaken(ClusterGoal.ContinueFrom setting) {
+        return setting.id().startsWith("mistake-");
+    }
+
+    /** Ends the round's other faults, so that the cluster is healthy when the operator errs. */
+    private boolean beginMistake() {
+        if (resizing || restoring || !simulation.isSettled()) {
+            return false;
+        }
+        active = false;
+        simulation.cuts.clear();
+        simulation.store.failing = false;
+        simulation.runFor(15 * SECOND);
+        return simulation.isSettled();
+    }
+
+    /** The operator believes a member that is cut off, or sets it for no reason. The majority must keep every write. */
+    private void continueByMistake(ManagedMachine named) {
+        if (simulation.size == 1 || !beginMistake()) {
+            return;
+        }
+        simulation.count("needless continue-from settings");
+        if (!gentle && random.nextBoolean()) {
+            simulation.trace.add(named.number + 1, "FAULT", "is cut off");
+            simulation.machines.forEach(other -> simulation.cuts.add(ManagedSimulation.link(named, other)));
+        }
+        ClusterGoal.ContinueFrom setting = new ClusterGoal.ContinueFrom("mistake-" + ++mistakes, named.name);
+        rollOut(simulation.machines, goal -> new ClusterGoal(goal.members(), true, true, goal.restore(), setting));
+        simulation.runFor(60 * SECOND);
+        simulation.cuts.clear();
+        simulation.runFor(30 * SECOND);
+        Violation.require(
+                !named.splitOff || named.life == null || !named.life.serves(),
+                named.name + " serves beside the quorum");
+    }
+
+    /** No backup matches the setting, so nobody may stop for it. Then the stale setting from before comes back. */
+    private void restoreByMistake() {
+        if (simulation.store.keys == null || !beginMistake()) {
+            return;
+        }
+        simulation.count("impossible restores");
+        ManagedChecks.Cluster cluster = simulation.checks.current;
+        List<ManagedLife> lives =
+                simulation.machines.stream().map(machine -> machine.life).toList();
+        ClusterGoal.Restore before = simulation.machines.get(0).goal.restore();
+        for (ClusterGoal.Restore setting :
+                Arrays.asList(new ClusterGoal.Restore("mistake-" + ++mistakes, null, Long.MAX_VALUE, ""), before)) {
+            rollOut(
+                    simulation.machines,
+                    goal -> new ClusterGoal(goal.members(), true, true, setting, goal.continueFrom()));
+            simulation.runFor(50 * SECOND);
+            Violation.require(
+                    simulation.isSettled() && simulation.checks.current.equals(cluster),
+                    "a needless restore setting acts");
+        }
+        Violation.require(
+                !simulation.followsFile
+                        || lives.equals(simulation.machines.stream()
+                                .map(machine -> machine.life)
+                                .toList()),
+                "a member stops for an impossible restore");
     }
 
     private void restore() {
@@ -172,7 +265,7 @@ final class ManagedFaults {
         ManagedMachine first = simulation.machines.get(0);
         first.goal = change.apply(first.goal);
         simulation.died(first, true, "loses its disk, with flags that name nobody else");
-        first.wipe();
+        simulation.lastCopies.destroy(first::wipe);
         simulation.runFor(20 * SECOND);
     }
 

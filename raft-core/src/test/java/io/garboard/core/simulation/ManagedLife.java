@@ -3,9 +3,9 @@ package io.garboard.core.simulation;
 import io.garboard.core.apply.ApplyConfig;
 import io.garboard.core.auth.PlainPasswords;
 import io.garboard.core.compaction.AutoCompaction;
+import io.garboard.core.datadir.Name;
 import io.garboard.core.lease.LessorConfig;
 import io.garboard.core.member.RaftMember;
-import io.garboard.core.member.bootstrap.Bootstrap;
 import io.garboard.core.member.bootstrap.MemberStorage;
 import io.garboard.core.member.state.ClusterSettings;
 import io.garboard.core.member.state.MemberConfig;
@@ -17,15 +17,15 @@ import io.garboard.core.node.NodeDriver;
 import io.garboard.core.peer.wire.ManagedStatus;
 import io.garboard.core.quota.SpaceConfig;
 import io.garboard.core.selfmanaged.ClusterGoal;
-import io.garboard.core.selfmanaged.MemberData;
 import io.garboard.core.selfmanaged.Reconciler;
-import io.garboard.core.selfmanaged.Startup;
 import io.garboard.core.selfmanaged.Survey;
 import io.garboard.core.selfmanaged.Waiting;
+import io.garboard.core.startup.ManagedStartup;
+import io.garboard.core.startup.Startup;
+import io.garboard.core.startup.TestHost;
 import io.garboard.core.storage.BufferLimits;
 import io.garboard.core.wal.WalIdentity;
 import io.garboard.core.wal.WalOptions;
-import io.garboard.core.wal.WriteAheadLog;
 import io.garboard.core.watch.WatchConfig;
 import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
@@ -60,9 +60,10 @@ final class ManagedLife implements SimulatedThreads.Planner {
     Reconciler reconciler;
 
     private final ManagedSimulation simulation;
-    private final MemberData data;
+
     private final Supplier<ClusterGoal> goals;
-    private Startup startup;
+    private Startup local;
+    private ManagedStartup startup;
     private NodeDriver node;
     private boolean ended;
     private boolean loopsPlanned;
@@ -72,22 +73,23 @@ final class ManagedLife implements SimulatedThreads.Planner {
         this.simulation = simulation;
         this.machine = machine;
         this.network = new ManagedNetwork(simulation, this);
-        this.data = new MemberData(machine);
+
         ClusterGoal flags = machine.goal;
         this.goals = simulation.followsFile ? () -> machine.goal : () -> flags;
     }
 
     void begin() {
         run("start", () -> {
-            startup = new Startup(
-                    machine.name,
+            local = new TestHost(machine.dir, machine.site)
+                    .startup(ClusterSettings.found(List.of()), machine.name, machine.dropsDamagedRows, goals.get());
+            local.prepare();
+            startup = new ManagedStartup(
+                    local,
                     goals,
-                    ClusterSettings.found(List.of()),
-                    data,
                     simulation.store.of(machine),
                     new RandomAdapter(machine.random.split()),
                     simulation.schedule::nowNanos);
-            proceed(startup.planAlone());
+            proceed(startup.next(null));
         });
     }
 
@@ -100,7 +102,8 @@ final class ManagedLife implements SimulatedThreads.Planner {
                 "wait",
                 () -> network.survey(startup.targets(), survey -> {
                     simulation.faults.beforeStep(machine);
-                    Startup.Plan next = startup.step(survey);
+                    Startup.Plan next = startup.next(survey);
+                    machine.noticeReplacement();
                     simulation.note(machine, startup.waiting());
                     if (next == null) {
                         machine.disk.cancelCrash();
@@ -110,16 +113,14 @@ final class ManagedLife implements SimulatedThreads.Planner {
     }
 
     private boolean start(Startup.Plan plan) throws IOException {
-        WalIdentity identity = null;
+        WalIdentity identity = plan.identity();
         try {
-            MemberStorage storage = MemberStorage.open(machine.site, machine.disk, ManagedMachine.SNAPSHOTS, false);
-            Bootstrap.Result first = plan.first();
-            identity = first == null ? WriteAheadLog.identity(machine.disk, ManagedMachine.WAL) : first.identity();
-            if (first != null && !first.settings().founders().isEmpty()) {
+            MemberStorage storage = local.open(plan);
+            if (!plan.settings().founders().isEmpty()) {
                 simulation.checks.founded(machine, identity.clusterId());
             }
             member = RaftMember.start(
-                    config(identity, first == null ? plan.rules() : first.settings()),
+                    config(identity, plan.settings()),
                     environment(),
                     storage,
                     AutoCompaction.off(),
@@ -129,11 +130,12 @@ final class ManagedLife implements SimulatedThreads.Planner {
                     });
         } catch (IOException | StorageException e) {
             if (!startup.recovers(e)) {
-                throw new Violation(machine.name + " refuses to start: " + e, e);
+                throw new Exit("cannot start: " + e, e);
             }
-            return false;
+            Startup.Plan next = startup.next(null);
+            return next != null && start(next);
         }
-        if (plan.rules().forceNew()) {
+        if (plan.settings().forceNew()) {
             simulation.checks.forced(machine, identity.clusterId());
         }
         reconciler = startup.started(member.membership(), reason -> exitReason = reason);
@@ -149,7 +151,7 @@ final class ManagedLife implements SimulatedThreads.Planner {
                 machine.name,
                 List.of("https://" + machine.name + ":2379"),
                 settings,
-                ManagedMachine.WAL,
+                machine.dir.wal(),
                 true,
                 -1,
                 1,
@@ -180,7 +182,7 @@ final class ManagedLife implements SimulatedThreads.Planner {
                 network,
                 reason -> {
                     try {
-                        data.markObsolete();
+                        machine.dir.add(Name.OBSOLETE);
                     } catch (IOException e) {
                         throw new UncheckedIOException(e);
                     }
@@ -272,7 +274,11 @@ final class ManagedLife implements SimulatedThreads.Planner {
             simulation.count("crashes in " + (reconciler == null ? "startup" : "a running member"));
             simulation.died(machine, true, "crashed in " + what);
         } catch (Exit | IOException | RuntimeException e) {
-            throw new Violation(machine.name + " failed in " + what + ": " + e, e);
+            boolean isDamage = e.getCause() instanceof StorageException cause && cause.isDamage();
+            if (!SimulatedDisk.Failure.isIn(e) && !(isDamage && simulation.faults.hasRotted)) {
+                throw new Violation(machine.name + " failed in " + what + ": " + e, e);
+            }
+            simulation.died(machine, false, "halts: " + e.getMessage());
         }
     }
 

@@ -1,29 +1,27 @@
 package io.garboard.core.simulation;
 
-import static io.garboard.core.simulation.Violation.require;
-
+import io.garboard.core.datadir.DataDir;
+import io.garboard.core.datadir.KeptCopy;
+import io.garboard.core.datadir.Name;
 import io.garboard.core.selfmanaged.ClusterGoal;
-import io.garboard.core.selfmanaged.Volume;
-import io.garboard.core.snapshot.EngineSlots;
-import io.garboard.core.wal.MarkerFiles;
 import io.garboard.core.wal.WalIdentity;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.stream.Stream;
 
 /** A machine of a self-managed cluster: its flags, its disk, and its process if there is one. */
-final class ManagedMachine implements Volume {
-
-    static final Path WAL = Path.of("/wal");
-    static final Path SNAPSHOTS = Path.of("/snap");
+final class ManagedMachine {
 
     final int number;
     final String name;
     final List<String> urls;
     final SplittableRandom random;
     final SimulatedDisk disk;
+    final DataDir dir;
     final SimulatedSite site;
 
     ClusterGoal goal;
@@ -34,7 +32,11 @@ final class ManagedMachine implements Volume {
     /** Whether its disk has data, intact or not, on which it has served clients. */
     boolean hasServed;
 
-    private boolean setAside;
+    /** Whether the operator has added {@code --drop-damaged-rows}. */
+    boolean dropsDamagedRows;
+
+    /** Whether a mistaken continue-from has forced it out of a cluster that has its quorum. */
+    boolean splitOff;
 
     ManagedMachine(int number, SplittableRandom random) {
         this.number = number;
@@ -42,7 +44,8 @@ final class ManagedMachine implements Volume {
         this.urls = List.of("https://" + name + ":2380");
         this.random = random;
         this.disk = new SimulatedDisk(random.split());
-        this.site = new SimulatedSite(disk);
+        this.dir = DataDir.of(disk, Path.of("/data"), number % 2 == 0 ? null : Path.of("/wal"));
+        this.site = new SimulatedSite(disk, dir);
     }
 
     void die(boolean powerLoss) {
@@ -56,6 +59,7 @@ final class ManagedMachine implements Volume {
         } else {
             disk.kill();
         }
+        noticeReplacement();
     }
 
     void wipe() {
@@ -63,66 +67,27 @@ final class ManagedMachine implements Volume {
         site.wipe();
         identity = null;
         hasServed = false;
-        setAside = false;
+        splitOff = false;
     }
 
     /** The engine stays, so the member has data that it cannot use. */
     void loseWal() {
-        disk.restore(WAL, Map.of());
+        disk.restore(dir.wal(), Map.of());
         identity = null;
     }
 
-    @Override
-    public MarkerFiles wal() {
-        return new MarkerFiles(disk, WAL);
-    }
-
-    @Override
-    public MarkerFiles root() {
-        return new MarkerFiles(disk, Path.of("/member"));
-    }
-
-    @Override
-    public boolean hasEngine() {
-        return site.isUsed(EngineSlots.Slot.CURRENT);
-    }
-
-    @Override
-    public boolean hasSetAside() {
-        return setAside;
-    }
-
-    @Override
-    public void setAside() throws IOException {
-        disk.operation(true);
-        setAside = true;
-        clear();
-    }
-
-    @Override
-    public void erase() throws IOException {
-        require(!hasServed || setAside, name + " erases its only data");
-        clear();
-    }
-
-    private void clear() throws IOException {
-        identity = null;
-        for (Path directory : List.of(SNAPSHOTS, WAL)) {
-            for (String file : disk.list(directory)) {
-                disk.delete(directory.resolve(file));
-            }
-            disk.forceDirectory(directory);
-            site.wipe();
+    void noticeReplacement() {
+        if (Stream.of(Name.SETTING_ASIDE, Name.INCOMPLETE).map(dir::path).anyMatch(disk.files()::containsKey)) {
+            identity = null;
+            splitOff = false;
         }
     }
 
-    @Override
-    public void deleteSetAside() throws IOException {
-        // The applied membership: after a restart, the Raft loop's can be a step behind.
-        boolean voter = life.member.membership().members().stream()
-                .anyMatch(member -> member.id() == identity.memberId() && !member.learner());
-        require(voter, name + " deletes its old data before it is a voter");
-        disk.operation(true);
-        setAside = false;
+    List<KeptCopy> copies() {
+        try {
+            return dir.copies();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 }

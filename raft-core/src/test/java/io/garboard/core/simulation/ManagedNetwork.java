@@ -99,7 +99,7 @@ final class ManagedNetwork implements PeerNetwork {
             if (other != null) {
                 other.contacted(life.machine.urls);
             }
-            if (isPeer(other) && other.network.handler.isRemoved(id())) {
+            if (isPeer(other) && other.network.handler.isRemoved(id()) && !other.network.handler.isForcedOut(id())) {
                 handler.removed(address.memberId());
             } else if (peer(address.memberId()) != null) {
                 other.network.handler.introduced(new PeerAddress(id(), life.machine.urls));

@@ -5,6 +5,7 @@ import static io.garboard.core.simulation.Violation.require;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.garboard.core.datadir.KeptCopy;
 import io.garboard.core.peer.wire.ManagedMember;
 import io.garboard.core.selfmanaged.ClusterGoal;
 import io.garboard.core.selfmanaged.Waiting;
@@ -46,6 +47,7 @@ final class ManagedSimulation {
     final Set<Integer> cuts = new HashSet<>();
     final ManagedStore store = new ManagedStore(this);
     final ManagedChecks checks = new ManagedChecks(this);
+    final LastCopies lastCopies = new LastCopies(machines);
     final ManagedFaults faults;
     final Map<String, Integer> counts = new TreeMap<>();
     /** Whether members follow a cluster file, instead of reading flags at their start. */
@@ -118,7 +120,9 @@ final class ManagedSimulation {
         for (int round = 0; round < ROUNDS; round++) {
             faults.run(30 * SECOND);
             trace.add(0, "FAULT", "no more");
+            lastCopies.check();
             settle();
+            lastCopies.check();
             verify();
         }
     }
@@ -167,13 +171,15 @@ final class ManagedSimulation {
         ManagedLife life = machines.get(random.nextInt(size)).life;
         if (life != null && life.serves()) {
             String key = "k" + ++writes;
-            PutRequest put =
-                    PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build();
+            PutRequest put = PutRequest.newBuilder()
+                    .setKey(ByteString.copyFromUtf8(key))
+                    .setValue(ByteString.copyFromUtf8(LastCopies.valueOf(key)))
+                    .build();
             life.run("put", () -> life.member
                     .kv()
                     .put(INTERNAL, put, ResponseCallback.ignore().then(response -> {
                         checks.acknowledged(life, key);
-                        if (random.nextInt(10) == 0) {
+                        if (random.nextInt(10) == 0 && !life.machine.splitOff) {
                             store.backUp(checks.current.id, checks.current.keys);
                         }
                     })));
@@ -191,15 +197,13 @@ final class ManagedSimulation {
                         .allMatch(machine -> machine.life != null
                                 && machine.life.serves()
                                 && machine.life.member.hasLeader()
-                                && !machine.hasSetAside()
+                                && machine.copies().stream().noneMatch(KeptCopy::temporary)
                                 && machine.identity.clusterId() == cluster.id
                                 && machine.life.member.membership().members().equals(cluster.members)
                                 && (machine.goal.restore() == null
-                                        || machine.life
-                                                .status()
-                                                .getDecisionsList()
-                                                .contains("restore-"
-                                                        + machine.goal.restore().id())));
+                                        || !machine.goal
+                                                .restore()
+                                                .isPending(machine.life.status().getDecisionsList())));
     }
 
     private void settle() {
@@ -273,6 +277,10 @@ final class ManagedSimulation {
             if (survivor != null) {
                 ClusterGoal.ContinueFrom setting = new ClusterGoal.ContinueFrom(id, survivor.machine.name);
                 configure(machine, goal -> new ClusterGoal(goal.members(), true, true, goal.restore(), setting));
+                if (machine == survivor.machine && faults.hasRotted) {
+                    machine.dropsDamagedRows = true;
+                    died(machine, false, "restarts with --drop-damaged-rows");
+                }
             } else if (store.keys != null) {
                 ClusterGoal.Restore setting = new ClusterGoal.Restore(id, null, 0, "");
                 configure(machine, goal -> new ClusterGoal(goal.members(), true, true, setting, goal.continueFrom()));
@@ -287,7 +295,7 @@ final class ManagedSimulation {
 
     private void wipe(ManagedMachine machine) {
         died(machine, true, "is emptied by the operator");
-        machine.wipe();
+        lastCopies.destroy(machine::wipe);
     }
 
     private void verify() {

@@ -1,16 +1,18 @@
 package io.garboard.core.simulation;
 
 import com.google.protobuf.ByteString;
+import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.command.MembershipChange;
-import io.garboard.core.member.bootstrap.Bootstrap;
+import io.garboard.core.datadir.Name;
 import io.garboard.core.member.bootstrap.LogBootstrap;
 import io.garboard.core.member.bootstrap.WalBinding;
 import io.garboard.core.node.NodeLog;
 import io.garboard.core.selfmanaged.Backups;
 import io.garboard.core.selfmanaged.ClusterGoal;
-import io.garboard.core.snapshot.EngineSlots;
 import io.garboard.core.storage.Tables;
+import io.garboard.core.wal.MarkerFiles;
 import io.garboard.core.wal.WalEnvironment;
+import io.garboard.core.wal.WalIdentity;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.spi.storage.StateMachineStorage;
 import io.garboard.spi.storage.StorageException;
@@ -46,6 +48,7 @@ final class ManagedStore {
     void backUp(long clusterId, Set<String> acknowledged) {
         if (!failing) {
             keys = new TreeSet<>(acknowledged);
+            simulation.lastCopies.backedUp(keys);
             restoreIds.add(restoreIdsByCluster.getOrDefault(clusterId, ""));
         }
     }
@@ -53,27 +56,50 @@ final class ManagedStore {
     Backups of(ManagedMachine machine) {
         return new Backups() {
             @Override
-            public Listing list() {
+            public Listing list(ClusterGoal.Restore setting) {
                 if (failing) {
                     return Listing.unknown("connection refused");
                 }
                 return new Listing(
                         keys == null ? Histories.NONE : hasRival ? Histories.SEVERAL : Histories.ONE,
                         "",
-                        Set.copyOf(restoreIds));
+                        Set.copyOf(restoreIds),
+                        setting != null && setting.revision() == Long.MAX_VALUE ? "no matching backup" : "");
             }
 
             @Override
-            public void restore(ClusterGoal.Restore setting, Bootstrap.Result founding, Reset reset)
+            public void verify(ClusterGoal.Restore setting) throws IOException {
+                if (failing || keys == null) {
+                    throw new IOException("the download failed");
+                }
+            }
+
+            /** No volume returns here: LastCopyTest has that. */
+            @Override
+            public String superseded() throws IOException {
+                if (failing) {
+                    throw new IOException("connection refused");
+                }
+                return "";
+            }
+
+            @Override
+            public void restore(
+                    ClusterGoal.Restore setting,
+                    String backend,
+                    WalIdentity identity,
+                    ClusterMember founder,
+                    Reset reset)
                     throws IOException {
                 if (failing || keys == null || (simulation.faults.active && machine.random.nextInt(8) == 0)) {
                     throw new IOException("the download failed");
                 }
                 reset.run();
-                simulation.checks.restored(machine, founding.identity().clusterId(), setting);
-                restoreIdsByCluster.put(founding.identity().clusterId(), setting == null ? "" : setting.id());
+                machine.noticeReplacement();
+                simulation.checks.restored(machine, identity.clusterId(), setting);
+                restoreIdsByCluster.put(identity.clusterId(), setting == null ? "" : setting.id());
                 try {
-                    fill(machine, founding);
+                    fill(machine, identity);
                 } catch (StorageException e) {
                     throw new IOException(e);
                 }
@@ -81,9 +107,9 @@ final class ManagedStore {
         };
     }
 
-    private void fill(ManagedMachine machine, Bootstrap.Result founding) throws IOException, StorageException {
+    private void fill(ManagedMachine machine, WalIdentity identity) throws IOException, StorageException {
         RandomAdapter random = new RandomAdapter(machine.random.split());
-        try (StateMachineStorage engine = machine.site.open(EngineSlots.Slot.CURRENT)) {
+        try (StateMachineStorage engine = machine.site.open(machine.dir.path(Name.STORAGE))) {
             WriteBatch batch = new WriteBatch();
             long revision = 1;
             for (String key : keys) {
@@ -103,17 +129,17 @@ final class ManagedStore {
                         row.toByteArray());
             }
             engine.commit(batch);
-            WalBinding.create(engine, machine.wal(), random);
+            WalBinding.create(engine, new MarkerFiles(machine.disk, machine.dir.wal()), random);
             LogBootstrap.begin(engine);
         }
         MembershipChange founder = MembershipChange.newBuilder()
-                .setMemberId(founding.identity().memberId())
+                .setMemberId(identity.memberId())
                 .addAllPeerUrls(machine.urls)
                 .build();
         NodeLog.create(
                 new WalEnvironment(machine.disk, random),
-                ManagedMachine.WAL,
-                founding.identity(),
+                machine.dir.wal(),
+                identity,
                 ManagedLife.WAL_OPTIONS,
                 List.of(founder.toByteArray()));
     }

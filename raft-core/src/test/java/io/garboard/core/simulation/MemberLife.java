@@ -4,9 +4,9 @@ import static io.garboard.core.simulation.Violation.require;
 
 import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.compaction.AutoCompaction;
+import io.garboard.core.datadir.Name;
 import io.garboard.core.member.MemberDriver;
 import io.garboard.core.member.RaftMember;
-import io.garboard.core.member.bootstrap.Bootstrap;
 import io.garboard.core.member.bootstrap.MemberStorage;
 import io.garboard.core.member.state.MemberConfig;
 import io.garboard.core.member.state.MemberEnvironment;
@@ -20,6 +20,9 @@ import io.garboard.core.node.StateMachine;
 import io.garboard.core.peer.PeerHandler;
 import io.garboard.core.raft.LeadershipMove;
 import io.garboard.core.raft.Message;
+import io.garboard.core.startup.Bootstrap;
+import io.garboard.core.startup.Startup;
+import io.garboard.core.startup.TestHost;
 import io.garboard.core.wal.MarkerFiles;
 import io.garboard.core.wal.WalOptions;
 import io.garboard.spi.storage.StorageException;
@@ -32,7 +35,9 @@ import org.jspecify.annotations.Nullable;
 /** One process of a member, from its start to its end. */
 final class MemberLife implements SimulatedThreads.Planner {
 
-    private static final Path SNAPSHOTS = Path.of("/snap");
+    static final Path DATA = Path.of("/data");
+    static final Path WAL = Path.of("/wal");
+
     private static final long SOON_NANOS_MAX = 40_000;
     private static final long BUILD_NANOS_MAX = 1_500_000_000;
 
@@ -80,27 +85,39 @@ final class MemberLife implements SimulatedThreads.Planner {
                 life.peers,
                 reason -> life.removed = true,
                 simulation.upgrade.commands(member.id));
-        MemberStorage engines = life.openStorage();
-        MemberSettings settings = simulation.memberSettings;
-        Bootstrap.Result bootstrapped = Bootstrap.run(
-                settings.rules(member.id),
-                new SimulatedFlags(settings, member.id),
-                new MarkerFiles(member.disk, Path.of("/wal")),
-                life.peers.directory());
-        MemberConfig config = settings.of(bootstrapped.identity().memberId(), bootstrapped.settings());
-        RaftMember local =
-                RaftMember.start(config, environment, engines, AutoCompaction.off(), MemberObservers.NONE, life::halt);
+        RaftMember local = life.start(environment);
         life.local = local;
         life.stateWatch = new StateWatch(life.name, local, simulation);
         life.afterStart();
         return life;
     }
 
-    private MemberStorage openStorage() throws IOException, StorageException {
-        if (member.disk.list(SNAPSHOTS).contains("INSTALL")) {
+    private RaftMember start(MemberEnvironment environment) throws IOException, StorageException {
+        if (member.dir.has(Name.INSTALL)) {
             simulation.transfers.carriedThrough++;
         }
-        return MemberStorage.open(member.site, member.disk, SNAPSHOTS, false);
+        MemberSettings settings = simulation.memberSettings;
+        Startup startup = new TestHost(member.dir, member.site).startup(settings.rules(member.id), name, false, null);
+        startup.prepare();
+        while (true) {
+            Startup.Plan plan = startup.next();
+            try {
+                MemberStorage engines = startup.open(plan);
+                Bootstrap.Result bootstrapped = Bootstrap.run(
+                        plan.identity(),
+                        plan.settings(),
+                        new SimulatedFlags(settings, member.id),
+                        new MarkerFiles(member.disk, WAL),
+                        peers.directory());
+                MemberConfig config = settings.of(bootstrapped.identity().memberId(), bootstrapped.settings());
+                return RaftMember.start(
+                        config, environment, engines, AutoCompaction.off(), MemberObservers.NONE, this::halt);
+            } catch (IOException | StorageException e) {
+                if (!startup.recovers(e)) {
+                    throw e;
+                }
+            }
+        }
     }
 
     private RaftNode openNode(

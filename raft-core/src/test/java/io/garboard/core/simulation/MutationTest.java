@@ -67,7 +67,7 @@ class MutationTest {
                         String.valueOf(SEEDS_MAX))
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile());
-        if (mutation.file().contains("/selfmanaged/")) {
+        if (mutation.name().startsWith("managed-")) {
             builder.command().add("--self-managed");
         }
         Process child = builder.start();

@@ -1,5 +1,6 @@
 package io.garboard.core.simulation;
 
+import io.garboard.core.datadir.Name;
 import io.garboard.core.member.MemberDriver;
 import io.garboard.core.raft.LogPosition;
 import io.garboard.core.raft.RaftPosition;
@@ -16,15 +17,10 @@ import java.util.SplittableRandom;
  */
 final class Rollbacks {
 
-    private static final Path WAL = Path.of("/wal");
-    private static final Path SNAPSHOTS = Path.of("/snap");
     private static final long MILLI = 1_000_000L;
 
     private record Copy(
-            Map<Path, SimulatedFile> wal,
-            long lastIndex,
-            Map<Path, SimulatedFile> snapshots,
-            SimulatedSite.Engines engines) {}
+            Map<Path, SimulatedFile> wal, long lastIndex, Map<Path, SimulatedFile> data, SimulatedSite.Copy engines) {}
 
     private final Simulation simulation;
     private final SplittableRandom random;
@@ -49,7 +45,10 @@ final class Rollbacks {
             return;
         }
         Copy copy = new Copy(
-                member.disk.copy(WAL), life.node().log().lastIndex(), member.disk.copy(SNAPSHOTS), member.site.copy());
+                member.disk.copy(MemberLife.WAL),
+                life.node().log().lastIndex(),
+                member.disk.copy(MemberLife.DATA),
+                member.site.copy());
         simulation.schedule.after(random.nextLong(1500 * MILLI), () -> whenWhole(member, () -> rollBack(member, copy)));
     }
 
@@ -72,7 +71,7 @@ final class Rollbacks {
         }
         int kind = random.nextInt(3);
         boolean isEngineAhead = MemberDriver.storage(life.local()).durableIndex() > copy.lastIndex()
-                && !member.disk.list(SNAPSHOTS).contains("INSTALL");
+                && !member.disk.files().containsKey(member.dir.path(Name.INSTALL));
         RaftPosition promised = life.node().node().position();
         List<Long> voters = simulation.voters();
         simulation.died(member, true, "the machine stops, to be rolled back");
@@ -116,14 +115,14 @@ final class Rollbacks {
     private void restoreWal(SimulatedMember member, Copy copy) {
         simulation.trace.add(member.id, "FAULT", "its WAL is rolled back to entry " + copy.lastIndex());
         member.damaged = true;
-        member.disk.restore(WAL, copy.wal());
+        member.disk.restore(MemberLife.WAL, copy.wal());
         simulation.invariants.forgotten(member.id);
     }
 
     private void restoreData(SimulatedMember member, Copy copy) {
         simulation.trace.add(member.id, "FAULT", "its engine is rolled back");
         member.damaged = true;
-        member.disk.restore(SNAPSHOTS, copy.snapshots());
+        member.disk.restore(MemberLife.DATA, copy.data());
         member.site.restore(copy.engines());
     }
 }

@@ -2,6 +2,7 @@ package io.garboard.core.simulation;
 
 import io.garboard.core.wal.Disk;
 import io.garboard.core.wal.DiskFile;
+import io.garboard.core.wal.MemoryNames;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -9,9 +10,11 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
@@ -46,12 +49,12 @@ final class SimulatedDisk implements Disk {
 
     /** A change of the directory that has not been forced. */
     private interface NameChange {
-        void applyTo(Map<Path, SimulatedFile> names);
+        void applyTo(NavigableMap<Path, SimulatedFile> names);
     }
 
     private final SplittableRandom random;
-    private final Map<Path, SimulatedFile> names = new TreeMap<>();
-    private final Map<Path, SimulatedFile> durableNames = new TreeMap<>();
+    private final NavigableMap<Path, SimulatedFile> names = new TreeMap<>();
+    private final NavigableMap<Path, SimulatedFile> durableNames = new TreeMap<>();
     private final List<NameChange> unforcedNames = new ArrayList<>();
     private final List<Path> locks = new ArrayList<>();
 
@@ -161,6 +164,11 @@ final class SimulatedDisk implements Disk {
         return copy;
     }
 
+    /** The files that a process would see. */
+    Map<Path, SimulatedFile> files() {
+        return Collections.unmodifiableMap(names);
+    }
+
     /** Puts a {@link #copy} back, after a {@link #crash}. */
     void restore(Path directory, Map<Path, SimulatedFile> copy) {
         for (Map<Path, SimulatedFile> all : List.of(names, durableNames)) {
@@ -185,7 +193,7 @@ final class SimulatedDisk implements Disk {
     @Nullable
     Runnable rot() {
         List<SimulatedFile> files = names.entrySet().stream()
-                .filter(file -> file.getKey().startsWith("/wal") && file.getValue().provenBytes > 0)
+                .filter(file -> MemberLife.WAL.equals(file.getKey().getParent()) && file.getValue().provenBytes > 0)
                 .map(Map.Entry::getValue)
                 .toList();
         if (files.isEmpty()) {
@@ -211,7 +219,7 @@ final class SimulatedDisk implements Disk {
      */
     String forgedRecords(SplittableRandom random) {
         SimulatedFile log = names.entrySet().stream()
-                .filter(file -> file.getKey().startsWith("/wal"))
+                .filter(file -> MemberLife.WAL.equals(file.getKey().getParent()))
                 .map(Map.Entry::getValue)
                 .max(Comparator.comparingInt(file -> file.provenBytes))
                 .orElse(new SimulatedFile());
@@ -242,10 +250,7 @@ final class SimulatedDisk implements Disk {
 
     @Override
     public List<String> list(Path directory) {
-        return names.keySet().stream()
-                .filter(file -> directory.equals(file.getParent()))
-                .map(file -> String.valueOf(file.getFileName()))
-                .toList();
+        return MemoryNames.list(names, directory);
     }
 
     @Override
@@ -268,12 +273,8 @@ final class SimulatedDisk implements Disk {
     @Override
     public void rename(Path from, Path to) throws IOException {
         operation(true);
-        change(all -> {
-            SimulatedFile file = all.remove(from);
-            if (file != null) {
-                all.put(to, file);
-            }
-        });
+        MemoryNames.requireEmpty(names, to);
+        change(all -> MemoryNames.rename(all, from, to));
     }
 
     @Override

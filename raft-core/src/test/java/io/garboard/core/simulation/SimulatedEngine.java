@@ -9,9 +9,11 @@ import io.garboard.spi.storage.StorageException;
 import io.garboard.spi.storage.StorageSize;
 import io.garboard.spi.storage.Table;
 import io.garboard.spi.storage.WriteBatch;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -72,10 +74,23 @@ final class SimulatedEngine implements StateMachineStorage {
             return true;
         }
 
-        void wipe() {
-            forced = empty();
-            unforced.clear();
-            unreadable = false;
+        /** The fsynced values of the key table. */
+        Collection<byte[]> rows() {
+            return forced.get(Tables.KEY.id()).values();
+        }
+
+        /** Flips a bit in the value of the oldest fsynced write; returns whether there is one. */
+        boolean rotOldestWrite() {
+            for (Map.Entry<byte[], byte[]> row : forced.get(Tables.KEY.id()).entrySet()) {
+                int at = new String(row.getValue(), StandardCharsets.ISO_8859_1).indexOf("<k");
+                if (at >= 0) {
+                    byte[] value = row.getValue().clone();
+                    value[at] ^= 1;
+                    row.setValue(value);
+                    return true;
+                }
+            }
+            return false;
         }
 
         private void sync() {

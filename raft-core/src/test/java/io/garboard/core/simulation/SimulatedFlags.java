@@ -1,8 +1,8 @@
 package io.garboard.core.simulation;
 
 import io.garboard.core.cluster.ClusterMember;
-import io.garboard.core.member.bootstrap.Bootstrap;
 import io.garboard.core.peer.PeerDirectory.RemoteCluster;
+import io.garboard.core.startup.Bootstrap;
 import io.garboard.core.wal.WalIdentity;
 import java.io.IOException;
 import java.util.List;

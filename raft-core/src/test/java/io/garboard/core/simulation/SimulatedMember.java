@@ -1,5 +1,6 @@
 package io.garboard.core.simulation;
 
+import io.garboard.core.datadir.DataDir;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
@@ -9,6 +10,7 @@ final class SimulatedMember {
     final long id;
     final SplittableRandom random;
     final SimulatedDisk disk;
+    final DataDir dir;
     final SimulatedSite site;
     final SimulatedClock clock;
 
@@ -37,7 +39,8 @@ final class SimulatedMember {
         this.random = random;
         this.clock = clock;
         this.disk = new SimulatedDisk(random.split());
-        this.site = new SimulatedSite(disk);
+        this.dir = DataDir.of(disk, MemberLife.DATA, MemberLife.WAL);
+        this.site = new SimulatedSite(disk, dir);
     }
 
     String name() {

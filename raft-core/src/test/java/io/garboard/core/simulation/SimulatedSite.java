@@ -1,29 +1,41 @@
 package io.garboard.core.simulation;
 
-import io.garboard.core.snapshot.EngineSlots;
+import io.garboard.core.datadir.DataDir;
+import io.garboard.core.datadir.Engines;
+import io.garboard.core.datadir.Name;
 import io.garboard.core.storage.VerifiedStorage;
+import io.garboard.core.wal.MarkerFiles;
 import io.garboard.spi.storage.StateMachineStorage;
 import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
-import java.util.EnumMap;
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 
 /**
  * A machine's engines, which outlive its processes. They share the disk's faults with the log: a crash that was ordered may
- * hit any change made here, and a disk that fails takes no batch either.
+ * hit any change made here, and a disk that fails takes no batch either. A file in an engine's directory names it.
  */
-final class SimulatedSite implements EngineSlots {
+final class SimulatedSite implements Engines {
+
+    private static final String NAME = "engine-";
+
+    /** Is deleted before the name, so that a crash can leave an engine without its rows. */
+    private static final String ROWS = "data";
 
     private final SimulatedDisk disk;
-    private final Map<Slot, SimulatedEngine.Files> engines = new EnumMap<>(Slot.class);
+    private final Path current;
+    private final Map<String, SimulatedEngine.Files> engines = new TreeMap<>();
+    private int created;
     private boolean refusing;
     private boolean failsNextCommit;
 
     /** A volume snapshot. */
-    record Engines(Map<Slot, SimulatedEngine.Files> slots) {}
+    record Copy(Map<String, SimulatedEngine.Files> engines) {}
 
-    SimulatedSite(SimulatedDisk disk) {
+    SimulatedSite(SimulatedDisk disk, DataDir dir) {
+        this.current = dir.path(Name.STORAGE);
         this.disk = disk;
     }
 
@@ -39,7 +51,7 @@ final class SimulatedSite implements EngineSlots {
 
     /** A row changes on disk; returns whether there was one. The next process to read it notices. */
     boolean rot(SplittableRandom random) {
-        SimulatedEngine.Files files = engines.get(Slot.CURRENT);
+        SimulatedEngine.Files files = current();
         return files != null && files.rot(random);
     }
 
@@ -53,25 +65,50 @@ final class SimulatedSite implements EngineSlots {
     }
 
     void reportDamage(SimulatedEngine.Files files) throws StorageException {
-        if (failsNextCommit && files.equals(engines.get(Slot.CURRENT))) {
+        if (failsNextCommit && files.equals(current())) {
             throw StorageException.damage("the list of free pages is corrupt");
         }
     }
 
     /** The member has halted over the engine in use, and must never open it again. */
     void condemn() {
-        engines.get(Slot.CURRENT).condemned = true;
+        current().condemned = true;
     }
 
-    Engines copy() {
-        Map<Slot, SimulatedEngine.Files> slots = new EnumMap<>(Slot.class);
-        engines.forEach((slot, files) -> slots.put(slot, files.duplicate()));
-        return new Engines(slots);
+    Copy copy() {
+        Map<String, SimulatedEngine.Files> copies = new TreeMap<>();
+        onDisk().forEach((name, files) -> copies.put(name, files.duplicate()));
+        return new Copy(copies);
     }
 
-    void restore(Engines copy) {
+    /** The engines that have not been deleted. */
+    Map<String, SimulatedEngine.Files> onDisk() {
+        Map<String, SimulatedEngine.Files> found = new TreeMap<>();
+        for (Path file : disk.files().keySet()) {
+            String name = file.getFileName().toString();
+            if (engines.containsKey(name) && disk.files().containsKey(file.resolveSibling(ROWS))) {
+                found.put(name, engines.get(name));
+            }
+        }
+        return found;
+    }
+
+    /** Null if there is none. */
+    SimulatedEngine.Files current() {
+        return at(current);
+    }
+
+    private SimulatedEngine.Files at(Path directory) {
+        return disk.list(directory).stream()
+                .filter(engines::containsKey)
+                .map(engines::get)
+                .findFirst()
+                .orElse(null);
+    }
+
+    void restore(Copy copy) {
         engines.clear();
-        engines.putAll(copy.slots());
+        engines.putAll(copy.engines());
     }
 
     /** Everything is gone. */
@@ -80,9 +117,21 @@ final class SimulatedSite implements EngineSlots {
     }
 
     @Override
-    public StateMachineStorage open(Slot slot) throws StorageException {
-        return VerifiedStorage.of(
-                new SimulatedEngine(engines.computeIfAbsent(slot, unused -> new SimulatedEngine.Files()), this));
+    public StateMachineStorage open(Path directory) throws StorageException {
+        beforeSync();
+        try {
+            if (at(directory) == null) {
+                String name = NAME + created++;
+                engines.put(name, new SimulatedEngine.Files());
+                disk.create(directory.resolve(ROWS)).close();
+                new MarkerFiles(disk, directory).add(name);
+            } else if (!disk.list(directory).contains(ROWS)) {
+                throw new Violation("a member opens an engine that it has half deleted: " + directory);
+            }
+        } catch (IOException e) {
+            throw new StorageException(StorageException.Kind.CORRUPT, "the engine's disk fails: " + e, e);
+        }
+        return VerifiedStorage.of(new SimulatedEngine(at(directory), this));
     }
 
     /** Before a batch or a sync. */
@@ -99,41 +148,5 @@ final class SimulatedSite implements EngineSlots {
         } catch (IOException e) {
             throw new StorageException(StorageException.Kind.CORRUPT, "the engine's disk fails: " + e, e);
         }
-    }
-
-    @Override
-    public boolean isUsed(Slot slot) {
-        return engines.containsKey(slot);
-    }
-
-    @Override
-    public void move(Slot from, Slot to) throws IOException {
-        disk.operation(true);
-        if (engines.containsKey(to)) {
-            throw new IllegalStateException(to + " is used already");
-        }
-        SimulatedEngine.Files moved = engines.remove(from);
-        if (moved == null) {
-            throw new IllegalStateException(from + " is not used");
-        }
-        engines.put(to, moved);
-        disk.operation(false);
-    }
-
-    /** Some of its files go first: a crash leaves the rest. */
-    @Override
-    public void delete(Slot slot) throws IOException {
-        SimulatedEngine.Files files = engines.get(slot);
-        if (files != null) {
-            disk.operation(true);
-            files.wipe();
-            disk.operation(false);
-            engines.remove(slot);
-        }
-    }
-
-    @Override
-    public long usableBytes() {
-        return Long.MAX_VALUE;
     }
 }

@@ -43,10 +43,13 @@ final class Supervisor {
         }
         simulation.died(member, false, "refuses to start: " + message);
         boolean expected = (reason instanceof StorageException e && e.kind() == StorageException.Kind.FULL)
+                || (message.contains("free some space") && member.disk.usableBytes(MemberLife.WAL) < Long.MAX_VALUE)
                 || reason instanceof SimulatedDirectory.NoAnswer
                 || reason.getCause() instanceof SimulatedDirectory.NoAnswer
                 || (member.damaged && message.contains("repaired at the first start at which all other members"))
-                || (reason instanceof WalCorruptException ? member.mend != null : SimulatedDisk.Failure.isIn(reason));
+                || (reason.getCause() instanceof WalCorruptException
+                        ? member.mend != null
+                        : SimulatedDisk.Failure.isIn(reason));
         if (!expected) {
             throw new Violation(member.name() + " refuses to start: " + message, reason);
         }

@@ -4,6 +4,7 @@ import io.garboard.core.node.StateMachine;
 import io.garboard.core.node.StateMachine.CommittedEntry;
 import io.garboard.core.raft.LogPosition;
 import io.garboard.core.raft.Membership;
+import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -38,6 +39,16 @@ final class WatchedState implements StateMachine {
     @Override
     public boolean isReplaceable() {
         return state.isReplaceable();
+    }
+
+    @Override
+    public boolean isRebuilding() {
+        return state.isRebuilding();
+    }
+
+    @Override
+    public void keepWal() throws IOException {
+        state.keepWal();
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.garboard.core.snapshot;
 
+import io.garboard.core.datadir.MemoryEngines;
 import io.garboard.core.wal.Disk;
 import io.garboard.core.wal.DiskFile;
 import java.io.Closeable;
@@ -11,9 +12,9 @@ import java.util.List;
 public final class DyingDisk implements Disk {
 
     private final Disk disk;
-    private final MemoryEngineSlots site;
+    private final MemoryEngines site;
 
-    public DyingDisk(Disk disk, MemoryEngineSlots site) {
+    public DyingDisk(Disk disk, MemoryEngines site) {
         this.disk = disk;
         this.site = site;
     }
@@ -49,6 +50,13 @@ public final class DyingDisk implements Disk {
     public void delete(Path file) throws IOException {
         site.change();
         disk.delete(file);
+    }
+
+    /** A crash leaves no part of it: the simulation has that. */
+    @Override
+    public void deleteTree(Path directory) throws IOException {
+        site.change();
+        disk.deleteTree(directory);
     }
 
     @Override

@@ -24,7 +24,7 @@ class IncomingFilesTest {
 
     /** As a process that starts finds them. */
     private IncomingFiles files() throws IOException {
-        return new IncomingFiles(new SnapshotIdentity(CLUSTER_ID, 1), new MemoryEngineSlots(), disk, DIRECTORY);
+        return new IncomingFiles(new SnapshotIdentity(CLUSTER_ID, 1), disk, DIRECTORY);
     }
 
     /** A process begins to take a snapshot of everything up to {@code index}, and dies. */

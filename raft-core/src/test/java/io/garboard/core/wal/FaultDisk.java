@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
+import java.util.NavigableMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -39,11 +39,11 @@ public final class FaultDisk implements Disk {
 
     /** A change of the directory that has not been forced. */
     private interface NameChange {
-        void applyTo(Map<Path, Inode> names);
+        void applyTo(NavigableMap<Path, Inode> names);
     }
 
-    private final Map<Path, Inode> names = new TreeMap<>();
-    private final Map<Path, Inode> durableNames = new TreeMap<>();
+    private final NavigableMap<Path, Inode> names = new TreeMap<>();
+    private final NavigableMap<Path, Inode> durableNames = new TreeMap<>();
     private final List<NameChange> unforcedNames = new ArrayList<>();
     private final List<Path> locks = new ArrayList<>();
 
@@ -189,10 +189,7 @@ public final class FaultDisk implements Disk {
 
     @Override
     public synchronized List<String> list(Path directory) {
-        return names.keySet().stream()
-                .filter(file -> directory.equals(file.getParent()))
-                .map(file -> String.valueOf(file.getFileName()))
-                .toList();
+        return MemoryNames.list(names, directory);
     }
 
     @Override
@@ -212,13 +209,9 @@ public final class FaultDisk implements Disk {
     }
 
     @Override
-    public synchronized void rename(Path from, Path to) {
-        change(all -> {
-            Inode inode = all.remove(from);
-            if (inode != null) {
-                all.put(to, inode);
-            }
-        });
+    public synchronized void rename(Path from, Path to) throws IOException {
+        MemoryNames.requireEmpty(names, to);
+        change(all -> MemoryNames.rename(all, from, to));
     }
 
     @Override

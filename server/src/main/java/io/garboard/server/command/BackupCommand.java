@@ -160,6 +160,7 @@ final class BackupCommand {
 
     private static void report(Output output, ChainReader.Result result) {
         result.plan().warnings().forEach(output::warn);
+        result.plan().shortfall().ifPresent(text -> output.warn(text + ": any writes in between are lost"));
         if (!result.neededKeys().isEmpty()) {
             output.line("encrypted values need --encryption-config with " + String.join(" and ", result.neededKeys()));
         }

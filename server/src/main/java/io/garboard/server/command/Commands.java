@@ -49,6 +49,7 @@ public final class Commands implements Runnable {
                 .addSubcommand(ServerHelp.spec("garboard proxy"))
                 .addSubcommand(snapshotCommand())
                 .addSubcommand(new BackupCommand())
+                .addSubcommand(new InspectCommand())
                 .addSubcommand(new HistoryCommand())
                 .addSubcommand(new UndeleteCommand())
                 .addSubcommand(new KeyringCommand())

@@ -116,6 +116,13 @@ final class ConfigFile {
                 throw new ConfigException(
                         "unknown key " + path + " in " + file + ": expected one of " + new TreeSet<>(section.keySet()));
             }
+            if (lower(name).equals("restore")
+                    && lower(key).startsWith("to")
+                    && ConfigValues.text(path, Flag.Type.STRING, field.getValueNode())
+                            .isBlank()) {
+                throw new ConfigException(path + " in " + file
+                        + " is empty: give a value, or remove the key to restore the newest backup");
+            }
             readFlag(section.getOrDefault(lower(key), lower(path)), path, field.getValueNode());
         }
     }

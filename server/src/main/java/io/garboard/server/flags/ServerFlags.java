@@ -336,7 +336,7 @@ public final class ServerFlags {
                 "restore-id",
                 STRING,
                 "",
-                "Restore a self-managed cluster from its backups, once for each name given here.");
+                "Restore a self-managed cluster from its backups, once for each name. Later writes are discarded.");
         flag("restore-to", STRING, "", "The time to restore, such as 2026-12-17T09:30:00Z. Default: the latest.");
         flag("restore-to-revision", UINT, "0", "The revision to restore, instead of a time.");
         flag("restore-timeline", STRING, "", "The history to restore, if the store has several.");
@@ -344,7 +344,7 @@ public final class ServerFlags {
                 "continue-from-id",
                 STRING,
                 "",
-                "Continue a self-managed cluster that has lost its quorum, once for each name given here.");
+                "Continue a self-managed cluster without its quorum, once for each name. Can lose writes.");
         flag("continue-from-member", STRING, "", "The member whose data it continues with.");
         flag("advertise-client-urls", URLS, "http://localhost:2379", "URLs at which clients reach this member.");
         flag("strict-reconfig-check", BOOL, "true", "Reject membership changes that would lose quorum.");

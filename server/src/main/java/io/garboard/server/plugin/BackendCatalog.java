@@ -5,7 +5,9 @@ import io.garboard.server.flags.Suggestions;
 import io.garboard.spi.storage.StateMachineStorageProvider;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Objects;
 import java.util.ServiceLoader;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -45,6 +47,15 @@ public final class BackendCatalog {
                     + ", one from " + source);
         }
         sources.put(name, source);
+    }
+
+    public Set<String> names() {
+        return Set.copyOf(providers.keySet());
+    }
+
+    /** One of {@link #names}. */
+    public StateMachineStorageProvider get(String name) {
+        return Objects.requireNonNull(providers.get(name), name);
     }
 
     /**

@@ -8,6 +8,7 @@ import io.garboard.backup.BackupTask;
 import io.garboard.backup.Proof;
 import io.garboard.backup.SavedMember;
 import io.garboard.console.overview.BackupState;
+import io.garboard.core.datadir.Name;
 import io.garboard.core.member.RaftMember;
 import io.garboard.proxy.metrics.MetricsRegistry;
 import io.garboard.server.config.ConfigException;
@@ -21,6 +22,7 @@ import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
@@ -66,6 +68,19 @@ final class BackupWiring implements AutoCloseable {
         return store;
     }
 
+    /** How often a running cluster that is being written to adds a file. */
+    Duration changesEvery() {
+        return backup == null ? Duration.ZERO : backup.changesEvery();
+    }
+
+    static SavedMember saved(RaftMember member, DataDirectory data) {
+        return new SavedMember(
+                member.backup(),
+                member.header().getClusterId(),
+                data.dir().path(Name.NEW_HISTORY),
+                data.waitingChanges());
+    }
+
     /** Begins to save. A store that is down keeps nobody from starting. */
     void start(
             ServerConfig config,
@@ -79,8 +94,7 @@ final class BackupWiring implements AutoCloseable {
             return;
         }
         BackupTask started = new BackupTask(
-                new SavedMember(
-                        member.backup(), member.header().getClusterId(), data.newHistory(), data.waitingChanges()),
+                saved(member, data),
                 store,
                 backup,
                 new TestRestoration(config, data, backend, store, encryption),
@@ -123,6 +137,12 @@ final class BackupWiring implements AutoCloseable {
                 "garboard_backup_unreadable_files",
                 BackupTask::unreadableFiles,
                 "Sampled files in the store that cannot be decrypted because a key is gone.");
+        gauge(
+                metrics,
+                task,
+                "garboard_backup_other_histories",
+                BackupTask::otherHistories,
+                "Histories in the store that this cluster neither continues nor replaces; 0 if another member saves.");
         counter(
                 metrics,
                 task,

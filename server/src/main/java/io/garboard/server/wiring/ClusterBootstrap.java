@@ -1,21 +1,18 @@
 package io.garboard.server.wiring;
 
 import io.garboard.core.cluster.ClusterMember;
-import io.garboard.core.member.bootstrap.Bootstrap;
-import io.garboard.core.member.bootstrap.Exclusion;
+import io.garboard.core.datadir.DataDir;
 import io.garboard.core.member.state.ClusterSettings;
 import io.garboard.core.membership.ClusterIdentity;
 import io.garboard.core.peer.PeerDirectory;
 import io.garboard.core.peer.PeerDirectory.RemoteCluster;
-import io.garboard.core.wal.FileDisk;
+import io.garboard.core.startup.Bootstrap;
+import io.garboard.core.startup.Startup;
 import io.garboard.core.wal.MarkerFiles;
 import io.garboard.core.wal.WalIdentity;
 import io.garboard.server.config.ConfigException;
 import io.garboard.server.config.InitialCluster;
 import io.garboard.server.config.ServerConfig;
-import io.garboard.server.launch.DataDirectory;
-import io.garboard.server.launch.ExitCode;
-import io.garboard.server.launch.StartException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -28,23 +25,18 @@ final class ClusterBootstrap implements Bootstrap.InitialFlags {
     private final InitialCluster cluster;
 
     ClusterBootstrap(ServerConfig config) {
-        this(config, config.core().cluster());
-    }
-
-    private ClusterBootstrap(ServerConfig config, ClusterSettings rules) {
-        this.rules = rules;
+        this.rules = config.core().cluster();
         this.cluster = config.initialCluster();
     }
 
-    static Bootstrap.Result of(ServerConfig config, ClusterSettings rules, DataDirectory data, PeerDirectory directory)
-            throws StartException {
-        ClusterBootstrap flags = new ClusterBootstrap(config, rules);
-        try {
-            return Bootstrap.run(flags.rules, flags, new MarkerFiles(new FileDisk(), data.wal()), directory);
-        } catch (IOException e) {
-            int exitCode = e instanceof Exclusion.ExcludedException ? ExitCode.REMOVED : ExitCode.START_FAILED;
-            throw new StartException(String.valueOf(e.getMessage()), e, exitCode);
-        }
+    static Bootstrap.Result of(ServerConfig config, Startup.Plan plan, DataDir dir, PeerDirectory directory)
+            throws IOException {
+        return Bootstrap.run(
+                plan.identity(),
+                plan.settings(),
+                new ClusterBootstrap(config),
+                new MarkerFiles(dir.disk(), dir.wal()),
+                directory);
     }
 
     @Override

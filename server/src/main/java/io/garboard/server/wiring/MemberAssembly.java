@@ -23,6 +23,7 @@ import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -37,6 +38,7 @@ public final class MemberAssembly implements ServerAssembly {
     private static final long ASK_MILLIS = 10_000;
 
     private final WarmUp warmUp;
+    private @Nullable ServerHost host;
 
     private MemberAssembly(WarmUp warmUp) {
         this.warmUp = warmUp;
@@ -57,9 +59,9 @@ public final class MemberAssembly implements ServerAssembly {
     }
 
     @Override
-    public ServerAssembly.Prepared prepare(ServerConfig config)
-            throws StartException, ConfigException, InterruptedException {
-        return DataPreparation.run(config, warmUp);
+    public ServerAssembly.Prepared prepare(ServerConfig config) throws StartException, ConfigException {
+        host = new ServerHost(config, warmUp);
+        return host.prepare();
     }
 
     @Override
@@ -70,12 +72,25 @@ public final class MemberAssembly implements ServerAssembly {
             FaultHandler faults,
             RemovalListener removal)
             throws StartException, InterruptedException {
+        KeptCopiesMonitor copies = new KeptCopiesMonitor(data.dir());
+        try {
+            return start(
+                    new MemberStarter(config, data, Objects.requireNonNull(host), copies, warmUp, faults), removal);
+        } catch (StartException | InterruptedException | RuntimeException e) {
+            copies.close();
+            throw e;
+        }
+    }
+
+    private static RunningServer start(MemberStarter starter, RemovalListener removal)
+            throws StartException, InterruptedException {
+        ServerConfig config = starter.config();
         KeyServiceCatalog keyServices = EncryptionWiring.keyServices(config.encryptionConfig(), config.pluginDir());
         EncryptionConfig encryptionConfig = EncryptionWiring.read(config.encryptionConfig(), keyServices);
         BackupWiring backup = BackupWiring.open(config.backupConfig(), config.pluginDir());
-        MemberStarter starter = new MemberStarter(config, data, backend, warmUp, faults);
+
         SelfManagedFlags flags = config.selfManaged();
-        SelfManagement managed = flags == null ? null : new SelfManagement(starter, flags, backup.store(), removal);
+        SelfManagement managed = flags == null ? null : new SelfManagement(starter, flags, backup, removal);
         MemberStarter.Started started = managed == null ? starter.start(removal) : managed.start();
         RaftMember member = started.member();
         MetricsRegistry metrics = started.metrics();
@@ -103,8 +118,8 @@ public final class MemberAssembly implements ServerAssembly {
                 compareData(member);
             }
             proxy.start();
-            backup.start(config, data, backend, member, encryption, metrics);
-            return new AssembledServer(managed, proxy, member, encryption, backup, console);
+            backup.start(config, starter.data(), started.backend(), member, encryption, metrics);
+            return new AssembledServer(managed, proxy, member, encryption, backup, console, starter.copies());
         } catch (IOException | IllegalArgumentException e) {
             console.close();
             closeAfter(e, managed, proxy, backup, encryption, member);
@@ -180,6 +195,7 @@ public final class MemberAssembly implements ServerAssembly {
         private final EncryptionWiring encryption;
         private final BackupWiring backup;
         private final ConsoleService console;
+        private final KeptCopiesMonitor copies;
 
         AssembledServer(
                 @Nullable SelfManagement managed,
@@ -187,7 +203,9 @@ public final class MemberAssembly implements ServerAssembly {
                 RaftMember member,
                 EncryptionWiring encryption,
                 BackupWiring backup,
-                ConsoleService console) {
+                ConsoleService console,
+                KeptCopiesMonitor copies) {
+            this.copies = copies;
             this.managed = managed;
             this.console = console;
             this.proxy = proxy;
@@ -214,6 +232,7 @@ public final class MemberAssembly implements ServerAssembly {
                 Thread.currentThread().interrupt();
             }
             proxy.stop();
+            copies.close();
             console.close();
             backup.close();
             encryption.close();

@@ -1,7 +1,8 @@
 package io.garboard.server.wiring;
 
+import io.garboard.core.datadir.Name;
 import io.garboard.core.member.RaftMember;
-import io.garboard.core.member.bootstrap.Bootstrap;
+import io.garboard.core.member.bootstrap.Exclusion;
 import io.garboard.core.member.bootstrap.MemberStorage;
 import io.garboard.core.member.state.MemberConfig;
 import io.garboard.core.member.state.MemberEnvironment;
@@ -9,9 +10,10 @@ import io.garboard.core.member.state.MemberObservers;
 import io.garboard.core.member.state.RemovalListener;
 import io.garboard.core.node.FaultHandler;
 import io.garboard.core.peer.wire.ManagedStatus;
-import io.garboard.core.selfmanaged.Startup;
 import io.garboard.core.service.MemberSoftware;
-import io.garboard.core.snapshot.EngineDirectories;
+import io.garboard.core.startup.Bootstrap;
+import io.garboard.core.startup.Startup;
+import io.garboard.core.wal.WalIdentity;
 import io.garboard.proxy.WarmUp;
 import io.garboard.proxy.metrics.Durations.Kind;
 import io.garboard.proxy.metrics.MetricsRegistry;
@@ -20,8 +22,10 @@ import io.garboard.proxy.peer.RemoteMembers;
 import io.garboard.server.config.FeatureGates.Gate;
 import io.garboard.server.config.ServerConfig;
 import io.garboard.server.launch.DataDirectory;
+import io.garboard.server.launch.ExitCode;
 import io.garboard.server.launch.StartException;
 import io.garboard.server.launch.Version;
+import io.garboard.server.logging.ErrorText;
 import io.garboard.spi.storage.StateMachineStorageProvider;
 import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
@@ -32,34 +36,58 @@ import org.jspecify.annotations.Nullable;
 record MemberStarter(
         ServerConfig config,
         DataDirectory data,
-        StateMachineStorageProvider backend,
+        ServerHost host,
+        KeptCopiesMonitor copies,
         WarmUp warmUp,
         FaultHandler faults) {
 
-    record Started(RaftMember member, MetricsRegistry metrics) {}
+    record Started(RaftMember member, MetricsRegistry metrics, StateMachineStorageProvider backend) {}
 
     /** For a member that is not self-managed. */
     Started start(RemovalListener removal) throws StartException, InterruptedException {
-        return start(new Startup.Plan(config.core().cluster(), null), () -> null, removal);
+        try {
+            while (true) {
+                try {
+                    return start(host.startup().next(), () -> null, removal);
+                } catch (StartException e) {
+                    if (!host.startup().recovers(e)) {
+                        throw e;
+                    }
+                }
+            }
+        } catch (IOException e) {
+            throw failure(e);
+        }
+    }
+
+    private static StartException failure(Exception cause) {
+        int exitCode = cause instanceof Exclusion.ExcludedException ? ExitCode.REMOVED : ExitCode.START_FAILED;
+        return new StartException(ErrorText.of(cause), cause, exitCode);
     }
 
     Started start(Startup.Plan plan, Supplier<@Nullable ManagedStatus> status, RemovalListener removal)
             throws StartException, InterruptedException {
         // Meanwhile the network library is loaded, which the storage does not need.
-        MemberStorage storage = openStorage();
+        MemberStorage storage = openStorage(plan);
+        StateMachineStorageProvider backend = host.backend(plan.backend());
         MetricsRegistry metrics;
         MemberConfig memberConfig;
         HttpPeerNetwork network;
         try {
             warmUp.await();
             metrics = metrics();
+            copies.register(metrics);
             Bootstrap.Result bootstrapped = bootstrap(plan);
-            memberConfig = config.core().member(bootstrapped.identity(), bootstrapped.settings(), data.wal());
+            memberConfig = config.core()
+                    .member(
+                            bootstrapped.identity(),
+                            bootstrapped.settings(),
+                            data.dir().wal());
             network = new HttpPeerNetwork(config.proxy().peers(bootstrapped.identity()), metrics.meters(), status);
         } catch (IOException | IllegalArgumentException e) {
             closeAfter(e, storage);
-            throw new StartException(String.valueOf(e.getMessage()), e);
-        } catch (StartException | InterruptedException | RuntimeException e) {
+            throw failure(e);
+        } catch (InterruptedException | RuntimeException e) {
             closeAfter(e, storage);
             throw e;
         }
@@ -77,24 +105,18 @@ record MemberStarter(
                             metrics.durations().observer(Kind.BACKEND_COMMIT),
                             metrics.durations().operations()),
                     faults);
-            return new Started(member, metrics);
+            return new Started(member, metrics, backend);
         } catch (StorageException | IOException | IllegalArgumentException e) {
             network.close();
-            throw new StartException(String.valueOf(e.getMessage()), e);
+            throw failure(e);
         }
     }
 
-    private MemberStorage openStorage() throws StartException {
-        EngineDirectories engines = new EngineDirectories(
-                directory -> backend.open(config.core().storage(directory)), data.storage(), data.snapshots());
+    private MemberStorage openStorage(Startup.Plan plan) throws StartException {
         try {
-            return MemberStorage.open(
-                    engines,
-                    MemberEnvironment.system().disk(),
-                    data.snapshots(),
-                    config.core().dropsDamagedRows());
+            return host.startup().open(plan);
         } catch (StorageException | IOException | IllegalArgumentException e) {
-            throw new StartException(String.valueOf(e.getMessage()), e);
+            throw failure(e);
         }
     }
 
@@ -106,17 +128,21 @@ record MemberStarter(
         return metrics;
     }
 
-    private Bootstrap.Result bootstrap(Startup.Plan plan) throws IOException, StartException {
+    private Bootstrap.Result bootstrap(Startup.Plan plan) throws IOException {
         config.proxy().generateCertificates();
-        Bootstrap.Result result = plan.first();
-        if (result == null) {
-            result = ClusterBootstrap.of(
-                    config, plan.rules(), data, new RemoteMembers(config.proxy().peerTls()));
-        }
+        WalIdentity identity = plan.identity();
+        Bootstrap.Result result = config.selfManaged() != null && identity != null
+                ? new Bootstrap.Result(identity, plan.settings())
+                : ClusterBootstrap.of(
+                        config,
+                        plan,
+                        data.dir(),
+                        new RemoteMembers(config.proxy().peerTls()));
+        // Backups of older releases are this state's own only if they are newer than that file.
         if (result.settings().forceNew()) {
-            data.beginHistory();
+            data.dir().add(Name.NEW_HISTORY);
         } else if (!result.settings().remotes().isEmpty()) {
-            data.continueHistory();
+            data.dir().remove(Name.NEW_HISTORY);
         }
         return result;
     }

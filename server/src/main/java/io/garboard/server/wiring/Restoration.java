@@ -2,18 +2,23 @@ package io.garboard.server.wiring;
 
 import io.garboard.core.backup.SavedState;
 import io.garboard.core.backup.StoppedMember;
-import io.garboard.core.member.bootstrap.Bootstrap;
+import io.garboard.core.datadir.DataDir;
+import io.garboard.core.datadir.Engines;
+import io.garboard.core.datadir.Name;
+import io.garboard.core.datadir.Swap;
 import io.garboard.core.member.bootstrap.LogBootstrap;
 import io.garboard.core.member.bootstrap.WalBinding;
-import io.garboard.core.snapshot.EngineInstaller;
-import io.garboard.core.snapshot.EngineSlots;
-import io.garboard.core.storage.VerifiedStorage;
+import io.garboard.core.startup.Bootstrap;
+import io.garboard.core.startup.DirState;
+import io.garboard.core.startup.StartFlags;
+import io.garboard.core.startup.Startup;
 import io.garboard.core.wal.FileDisk;
 import io.garboard.core.wal.MarkerFiles;
+import io.garboard.core.wal.WalCorruptException;
 import io.garboard.server.config.ConfigException;
 import io.garboard.server.config.ServerConfig;
 import io.garboard.server.launch.DataDirectory;
-import io.garboard.server.launch.StartException;
+import io.garboard.server.launch.StagedMember;
 import io.garboard.server.plugin.BackendCatalog;
 import io.garboard.server.plugin.OtherProviders;
 import io.garboard.spi.storage.ReadView;
@@ -55,10 +60,10 @@ public final class Restoration {
     public static long run(
             ServerConfig config, Path file, Options options, LongConsumer leftBytes, Consumer<String> warnings)
             throws IOException {
-        if (DataDirectory.isGarboards(file)) {
-            EtcdImport.refuseMixed(file);
+        if (Files.isDirectory(file) && DirState.isGarboards(DataDirectory.at(file, null))) {
             return make(config, options.bumpRevisions(), (engine, work) -> {
-                try (SavedState state = saveStopped(config, file, work.resolve("snapshot.db"))) {
+                try (SavedState state =
+                        saveStopped(config, file, work.resolve("snapshot.db"), options.skipHash(), warnings)) {
                     state.corruptionWarning().ifPresent(warnings);
                     return state.fill(engine, options.bumpRevisions(), leftBytes);
                 }
@@ -79,27 +84,55 @@ public final class Restoration {
         }
     }
 
-    private static SavedState saveStopped(ServerConfig config, Path directory, Path file)
+    /** @param lenient whether the engine alone will do if no start can apply the WAL */
+    private static SavedState saveStopped(
+            ServerConfig config, Path directory, Path file, boolean lenient, Consumer<String> warnings)
             throws IOException, StorageException {
-        try (DataDirectory data = DataDirectory.open(directory, null)) {
-            StateMachineStorageProvider backend = BackendChoice.current(data, BackendCatalog.load(config.pluginDir()));
-            if (backend == null) {
-                throw new IOException(
-                        data.storage() + " holds no readable data: restore from a snapshot or another member");
-            }
-            EngineSlots slots = BackendChoice.source(config, data, backend);
-            if (new EngineInstaller(slots, new FileDisk(), data.snapshots()).isCorrupt()) {
+        DataDir dir = DataDirectory.at(directory, null);
+        try (DataDirectory data = DataDirectory.open(dir)) {
+            BackendCatalog catalog = BackendCatalog.load(config.pluginDir());
+            Startup.Host host = backend -> ServerHost.withDefaults(config, catalog.get(backend));
+            String backend = new Startup(
+                            data.dir(),
+                            StartFlags.plain(config.backend(), catalog.names()),
+                            config.core().cluster(),
+                            host)
+                    .prepare();
+            DirState state = DirState.inspect(dir);
+            if (state.engine() == DirState.Engine.CORRUPT) {
                 throw new IOException("the member in " + directory + " has found corruption in its storage engine:"
                         + " restore from a snapshot or another member");
+            } else if (state.engine() == DirState.Engine.ABSENT
+                    || state.backend().isEmpty()) {
+                throw new IOException(
+                        dir.path(Name.STORAGE) + " holds no readable data: restore from a snapshot or another member");
+            } else if (!backend.equals(state.backend())) {
+                throw new IOException(directory + " was written by backend '" + state.backend()
+                        + "': put its plug-in in --plugin-dir");
             }
-            try (StateMachineStorage engine = slots.open(EngineSlots.Slot.CURRENT);
+            try (StateMachineStorage engine = host.engines(backend).open(dir.path(Name.STORAGE));
                     ReadView view = engine.openReadView()) {
-                StoppedMember.save(view, LogBootstrap.lastIndex(data.wal()), file);
+                StoppedMember.save(view, lastIndex(state, lenient, warnings), file);
             }
             return SavedState.open(file, false);
-        } catch (StartException | ConfigException e) {
+        } catch (ConfigException e) {
             throw new IOException(e.getMessage(), e);
         }
+    }
+
+    /** The entry that the engine must have applied. */
+    private static long lastIndex(DirState state, boolean lenient, Consumer<String> warnings) throws IOException {
+        try {
+            if (!lenient || (state.hasWal() && !state.obsolete())) {
+                return LogBootstrap.lastIndex(state.dir().wal());
+            }
+        } catch (WalCorruptException e) {
+            if (!lenient) {
+                throw e;
+            }
+        }
+        warnings.accept("only the storage engine is restored: writes that are only in the WAL are lost");
+        return 0;
     }
 
     /** Puts rows into an engine. */
@@ -115,26 +148,28 @@ public final class Restoration {
 
     /** Makes a member whose rows come from anywhere; returns the revision that it begins with. */
     static long make(ServerConfig config, long bumpRevisions, Filling filling) throws IOException {
-        try (DataDirectory.Unfinished made = DataDirectory.prepare(config.dataDir(), config.walDir())) {
+        try (StagedMember made = StagedMember.create(DataDirectory.at(config.dataDir(), config.walDir()))) {
             StateMachineStorageProvider backend =
                     BackendCatalog.load(config.pluginDir()).find(config.backend());
             Bootstrap.Result founded = new ClusterBootstrap(config).founding();
-            long revision = fill(config, backend, made, filling);
+            long revision = fill(
+                    Engines.verified(
+                            new FileDisk(),
+                            directory -> backend.open(config.core().storage(directory))),
+                    made,
+                    filling);
             LogBootstrap.create(
                     made.wal(), founded.identity(), founded.settings().founders());
-            made.finish();
+            new Swap(made.dir()).commitMember();
             return revision + bumpRevisions;
         } catch (ConfigException e) {
             throw new IOException(e.getMessage(), e);
         }
     }
 
-    static long fill(
-            ServerConfig config, StateMachineStorageProvider backend, DataDirectory.Unfinished made, Filling filling)
-            throws IOException {
+    static long fill(Engines engines, StagedMember made, Filling filling) throws IOException {
         try (DataDirectory.Work work = made.work()) {
-            StateMachineStorage engine =
-                    VerifiedStorage.of(backend.open(config.core().storage(made.storage())));
+            StateMachineStorage engine = engines.open(made.storage());
             try {
                 long revision = filling.run(engine, work.directory());
                 WalBinding.create(engine, new MarkerFiles(new FileDisk(), made.wal()), new SecureRandom());

@@ -1,12 +1,13 @@
 package io.garboard.server.wiring;
 
+import io.garboard.core.datadir.Name;
 import io.garboard.core.member.state.RemovalListener;
 import io.garboard.core.peer.wire.ManagedStatus;
-import io.garboard.core.selfmanaged.MemberData;
 import io.garboard.core.selfmanaged.Reconciler;
-import io.garboard.core.selfmanaged.Startup;
 import io.garboard.core.selfmanaged.Survey;
 import io.garboard.core.selfmanaged.Waiting;
+import io.garboard.core.startup.ManagedStartup;
+import io.garboard.core.startup.Startup;
 import io.garboard.core.wal.WalIdentity;
 import io.garboard.proxy.StartTimeoutExtension;
 import io.garboard.proxy.StartupProbes;
@@ -16,11 +17,9 @@ import io.garboard.proxy.peer.WaitingPeerListener;
 import io.garboard.server.config.ClusterFileWatch;
 import io.garboard.server.config.SelfManagedFlags;
 import io.garboard.server.config.ServerConfig;
-import io.garboard.server.launch.DirectoryVolume;
 import io.garboard.server.launch.StartException;
 import io.garboard.server.logging.ErrorText;
 import io.garboard.server.wiring.MemberStarter.Started;
-import io.garboard.spi.backup.BackupStore;
 import io.garboard.spi.storage.StorageException;
 import io.micrometer.core.instrument.Gauge;
 import java.io.IOException;
@@ -33,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Gives {@link Startup} and {@link Reconciler} their listeners, connections and thread. */
+/** Gives {@link ManagedStartup} and {@link Reconciler} their listeners, connections and thread. */
 final class SelfManagement implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(SelfManagement.class);
@@ -41,8 +40,8 @@ final class SelfManagement implements AutoCloseable {
 
     private final MemberStarter starter;
     private final ServerConfig config;
-    private final MemberData data;
-    private final Startup startup;
+    private final StoreBackups backups;
+    private final ManagedStartup startup;
     private final RemovalListener restart;
     private final AtomicBoolean restarting = new AtomicBoolean();
     private final CountDownLatch serving = new CountDownLatch(1);
@@ -51,19 +50,17 @@ final class SelfManagement implements AutoCloseable {
     private volatile @Nullable Reconciler reconciler;
 
     /** @param restart ends the process so that its supervisor starts it again */
-    SelfManagement(MemberStarter starter, SelfManagedFlags flags, @Nullable BackupStore store, RemovalListener restart)
+    SelfManagement(MemberStarter starter, SelfManagedFlags flags, BackupWiring backup, RemovalListener restart)
             throws StartException {
         this.starter = starter;
         this.config = starter.config();
         this.restart = restart;
-        this.data = new MemberData(new DirectoryVolume(starter.data()));
+        this.backups = new StoreBackups(config, starter.data(), starter.host(), backup);
         try {
-            this.startup = new Startup(
-                    config.core().name(),
+            this.startup = new ManagedStartup(
+                    starter.host().startup(),
                     new ClusterFileWatch(flags),
-                    config.core().cluster(),
-                    data,
-                    new StoreBackups(config, starter.data(), starter.backend(), store),
+                    backups,
                     new SecureRandom(),
                     System::nanoTime);
         } catch (IOException e) {
@@ -75,7 +72,7 @@ final class SelfManagement implements AutoCloseable {
     Started start() throws StartException, InterruptedException {
         try {
             while (true) {
-                Startup.Plan plan = startup.planAlone();
+                Startup.Plan plan = startup.next(null);
                 try {
                     return supervise(starter.start(plan == null ? awaitPlan() : plan, this::status, this::removed));
                 } catch (StartException e) {
@@ -95,13 +92,14 @@ final class SelfManagement implements AutoCloseable {
         config.proxy().generateCertificates();
         MetricsRegistry metrics = new MetricsRegistry();
         register(metrics);
+        starter.copies().register(metrics);
         try (StartTimeoutExtension systemd = new StartTimeoutExtension(System.getenv("NOTIFY_SOCKET"));
                 StartupProbes probes = new StartupProbes(config.proxy().api(), this::readiness, metrics);
                 WaitingPeerListener listener =
                         new WaitingPeerListener(config.proxy().peers(NO_MEMBER), startup::status, startup::contacted)) {
             startup.contacted(List.of());
             while (true) {
-                Startup.Plan plan = startup.step(surveys().ask(startup.targets(), 0));
+                Startup.Plan plan = startup.next(surveys().ask(startup.targets(), 0));
                 if (plan != null) {
                     return plan;
                 }
@@ -122,6 +120,7 @@ final class SelfManagement implements AutoCloseable {
     private Started supervise(Started started) throws IOException {
         Reconciler running;
         try {
+            backups.running(started.member());
             running = startup.started(started.member().membership(), this::restart);
         } catch (IOException e) {
             try {
@@ -197,6 +196,12 @@ final class SelfManagement implements AutoCloseable {
     }
 
     private void register(MetricsRegistry metrics) {
+        Gauge.builder("garboard_self_managed_setting_ignored", () -> {
+                    Reconciler running = reconciler;
+                    return running != null && running.ignoresSetting() ? 1 : 0;
+                })
+                .description("1 while a restore or continue-from setting has no effect; the log says why.")
+                .register(metrics.meters());
         for (Waiting.Reason reason : Waiting.Reason.values()) {
             Gauge.builder("garboard_self_managed_waiting", () -> {
                         Waiting waiting = waiting();
@@ -211,7 +216,7 @@ final class SelfManagement implements AutoCloseable {
 
     private void removed(String reason) {
         try {
-            data.markObsolete();
+            starter.data().dir().add(Name.OBSOLETE);
         } catch (IOException e) {
             LOG.warn("cannot record the removal, so the next start learns of it again: {}", e.toString());
         }

@@ -7,6 +7,7 @@ import io.garboard.backup.RestorePlan;
 import io.garboard.backup.TestRestore;
 import io.garboard.backup.TestRestore.Restored;
 import io.garboard.core.command.EncryptionState;
+import io.garboard.core.datadir.Name;
 import io.garboard.core.row.RowDecryptor;
 import io.garboard.core.row.RowDecryptor.UnreadableRowException;
 import io.garboard.core.storage.ChecksummedStorage;
@@ -21,8 +22,8 @@ import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * Restores into an engine of the member's kind, in its data directory, and deletes that again. Only reads from the
@@ -41,7 +42,8 @@ record TestRestoration(
 
     @Override
     public Optional<Restored> restore(RestorePlan plan, long compactRevision) throws IOException {
-        if (Files.getFileStore(data.storage()).getUsableSpace() < ROOM_FACTOR * sizeBytes(data.storage())) {
+        if (Files.getFileStore(data.dir().path(Name.STORAGE)).getUsableSpace()
+                < ROOM_FACTOR * KeptCopiesMonitor.sizeBytes(List.of(data.dir().path(Name.STORAGE)))) {
             return Optional.empty();
         }
         try (Work work = data.work("test-restore")) {
@@ -82,12 +84,6 @@ record TestRestoration(
             throw e.getCause() instanceof KeyServiceException reason
                     ? MissingKeyException.of(String.valueOf(e.getMessage()), reason)
                     : e;
-        }
-    }
-
-    private static long sizeBytes(Path directory) throws IOException {
-        try (Stream<Path> files = Files.walk(directory)) {
-            return files.mapToLong(file -> file.toFile().length()).sum();
         }
     }
 }

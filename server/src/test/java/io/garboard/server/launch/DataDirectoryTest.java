@@ -3,6 +3,8 @@ package io.garboard.server.launch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.garboard.core.datadir.Name;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -18,10 +20,12 @@ class DataDirectoryTest {
     @Test
     void createsEverythingForTheOwnerAlone() throws Exception {
         Path root = directory.resolve("deep/er/data");
-        try (DataDirectory data = DataDirectory.open(root, null)) {
-            assertThat(data.wal()).isEqualTo(root.resolve("member/wal")).isDirectory();
-            assertThat(data.storage()).isEqualTo(root.resolve("member/storage")).isEmptyDirectory();
-            assertThat(data.snapshots()).isEmptyDirectory();
+        try (DataDirectory data = DataDirectory.open(DataDirectory.at(root, null))) {
+            assertThat(data.dir().wal()).isEqualTo(root.resolve("member/wal")).isDirectory();
+            assertThat(data.dir().path(Name.STORAGE))
+                    .isEqualTo(root.resolve("member/storage"))
+                    .isEmptyDirectory();
+            assertThat(data.dir().path(Name.SNAP)).isEmptyDirectory();
             assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(root)))
                     .isEqualTo("rwx------");
         }
@@ -29,50 +33,41 @@ class DataDirectoryTest {
 
     @Test
     void oneProcessHoldsIt() throws Exception {
-        try (DataDirectory data = DataDirectory.open(directory, null)) {
-            assertThat(data.root()).isEqualTo(directory);
-            assertThatThrownBy(() -> DataDirectory.open(directory, null))
-                    .isInstanceOf(StartException.class)
+        try (DataDirectory data = DataDirectory.open(DataDirectory.at(directory, null))) {
+            assertThat(data.dir().root()).isEqualTo(directory);
+            assertThatThrownBy(() -> DataDirectory.open(DataDirectory.at(directory, null)))
+                    .isInstanceOf(IOException.class)
                     .hasMessage("data directory " + directory + " is in use by another process");
         }
-        DataDirectory.open(directory, null).close();
+        DataDirectory.open(DataDirectory.at(directory, null)).close();
     }
 
     @Test
     void whatIsInItStaysThere() throws Exception {
-        DataDirectory.open(directory, null).close();
-        try (DataDirectory data = DataDirectory.open(directory, null)) {
-            assertThat(data.wal()).isEmptyDirectory();
-            Files.createFile(data.wal().resolve("segment"));
+        DataDirectory.open(DataDirectory.at(directory, null)).close();
+        try (DataDirectory data = DataDirectory.open(DataDirectory.at(directory, null))) {
+            assertThat(data.dir().wal()).isEmptyDirectory();
+            Files.createFile(data.dir().wal().resolve("segment"));
         }
-        try (DataDirectory data = DataDirectory.open(directory, null)) {
-            assertThat(data.wal().resolve("segment")).exists();
+        try (DataDirectory data = DataDirectory.open(DataDirectory.at(directory, null))) {
+            assertThat(data.dir().wal().resolve("segment")).exists();
         }
     }
 
     @Test
     void theLogMayBeElsewhere() throws Exception {
         Path wal = directory.resolve("fast-disk/wal");
-        try (DataDirectory data = DataDirectory.open(directory.resolve("data"), wal)) {
-            assertThat(data.wal()).isEqualTo(wal).isDirectory();
+        try (DataDirectory data = DataDirectory.open(DataDirectory.at(directory.resolve("data"), wal))) {
+            assertThat(data.dir().wal()).isEqualTo(wal).isDirectory();
             assertThat(directory.resolve("data/member/wal")).doesNotExist();
         }
     }
 
     @Test
-    void etcdsFilesAreLeftAlone() throws Exception {
-        Path database = directory.resolve("member/snap/db");
-        Files.createDirectories(database.getParent());
-        Files.writeString(database, "bolt");
-        assertThatThrownBy(() -> DataDirectory.open(directory, null)).hasMessageContaining("was written by etcd");
-        assertThat(directory.resolve("member")).isDirectoryNotContaining("glob:**/LOCK");
-    }
-
-    @Test
     void saysWhyItCannotBeUsed() throws Exception {
         Path file = Files.createFile(directory.resolve("file"));
-        assertThatThrownBy(() -> DataDirectory.open(file, null))
-                .isInstanceOf(StartException.class)
+        assertThatThrownBy(() -> DataDirectory.open(DataDirectory.at(file, null)))
+                .isInstanceOf(IOException.class)
                 .hasMessageStartingWith("cannot use data directory " + file);
     }
 }

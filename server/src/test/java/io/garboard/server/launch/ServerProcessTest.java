@@ -8,6 +8,7 @@ import io.garboard.server.config.ServerConfig;
 import io.garboard.server.launch.ServerAssembly.RunningServer;
 import io.garboard.server.plugin.BackendCatalog;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -42,7 +43,11 @@ class ServerProcessTest {
         @Override
         default Prepared prepare(ServerConfig config) throws StartException, ConfigException {
             var backend = BackendCatalog.load(config.pluginDir()).find(config.backend());
-            return new Prepared(DataDirectory.open(config.dataDir(), config.walDir()), backend);
+            try {
+                return new Prepared(DataDirectory.open(DataDirectory.at(config.dataDir(), config.walDir())), backend);
+            } catch (IOException e) {
+                throw new StartException(e.getMessage(), e);
+            }
         }
     }
 
@@ -101,7 +106,7 @@ class ServerProcessTest {
         assertThat(Files.readString(log()))
                 .contains("\"msg\":\"ready to serve client requests\"")
                 .contains("\"msg\":\"stopped\"");
-        DataDirectory.open(directory.resolve("data"), null).close();
+        DataDirectory.open(DataDirectory.at(directory.resolve("data"), null)).close();
     }
 
     @Test
@@ -121,7 +126,7 @@ class ServerProcessTest {
         assertThat(rehearse(failing)).isEqualTo(ExitCode.START_FAILED);
         assertThat(Files.readString(log())).contains("\"level\":\"error\"").contains("\"error\":\"address in use\"");
         assertThat(out.toString(StandardCharsets.UTF_8)).isEmpty();
-        DataDirectory.open(directory.resolve("data"), null).close();
+        DataDirectory.open(DataDirectory.at(directory.resolve("data"), null)).close();
     }
 
     @Test

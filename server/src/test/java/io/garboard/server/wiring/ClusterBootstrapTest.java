@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.garboard.core.cluster.ClusterMember;
-import io.garboard.core.member.bootstrap.Bootstrap;
+import io.garboard.core.datadir.DataDir;
+import io.garboard.core.datadir.Swap;
 import io.garboard.core.membership.ClusterIdentity;
 import io.garboard.core.peer.PeerDirectory;
 import io.garboard.core.raft.LogPosition;
+import io.garboard.core.startup.Bootstrap;
 import io.garboard.core.wal.FileDisk;
 import io.garboard.core.wal.WalEnvironment;
 import io.garboard.core.wal.WalOptions;
@@ -15,10 +17,12 @@ import io.garboard.core.wal.WriteAheadLog;
 import io.garboard.server.config.ConfigLoader;
 import io.garboard.server.config.ServerConfig;
 import io.garboard.server.launch.DataDirectory;
+import io.garboard.server.launch.StagedMember;
 import io.garboard.server.launch.StartException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -37,9 +41,12 @@ class ClusterBootstrapTest {
     Path directory;
 
     private Bootstrap.Result bootstrap(PeerDirectory peers, String... flags) throws Exception {
-        ServerConfig config = ConfigLoader.validate(ConfigLoader.parse(List.of(flags), Map.of()));
-        try (DataDirectory data = DataDirectory.open(directory, null)) {
-            return ClusterBootstrap.of(config, config.core().cluster(), data, peers);
+        List<String> all = new ArrayList<>(List.of(flags));
+        all.add("--data-dir=" + directory);
+        ServerConfig config = ConfigLoader.validate(ConfigLoader.parse(all, Map.of()));
+        ServerHost host = new ServerHost(config, null);
+        try (DataDirectory data = host.prepare().data()) {
+            return ClusterBootstrap.of(config, host.startup().next(), data.dir(), peers);
         }
     }
 
@@ -159,15 +166,16 @@ class ClusterBootstrapTest {
 
     @Test
     void anInterruptedRestoreIsNotTakenForAnEmptyVolume() throws Exception {
-        DataDirectory.Unfinished killed = DataDirectory.prepare(directory, null);
+        DataDir dir = DataDirectory.at(directory, null);
+        StagedMember killed = StagedMember.create(dir);
         Files.createFile(killed.storage().resolve("partial"));
 
         assertThatThrownBy(() -> second(NOBODY, "new")).hasMessageContaining("was interrupted");
 
-        try (DataDirectory.Unfinished again = DataDirectory.prepare(directory, null)) {
+        try (StagedMember again = StagedMember.create(dir)) {
             assertThat(again.storage()).isEmptyDirectory();
-            again.finish();
+            new Swap(dir).commitMember();
         }
-        DataDirectory.open(directory, null).close();
+        assertThat(second(NOBODY, "new").settings().founders()).hasSize(3);
     }
 }

@@ -3,6 +3,10 @@ package io.garboard.server.wiring;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.garboard.core.datadir.DataDir;
+import io.garboard.core.datadir.Engines;
+import io.garboard.core.datadir.InstallMarker;
+import io.garboard.core.datadir.Name;
 import io.garboard.core.lease.Lessor;
 import io.garboard.core.lease.LessorConfig;
 import io.garboard.core.metrics.DurationObserver;
@@ -17,7 +21,6 @@ import io.garboard.core.peer.SnapshotFile;
 import io.garboard.core.peer.SnapshotReceiver;
 import io.garboard.core.peer.wire.PeerRequest;
 import io.garboard.core.raft.Message;
-import io.garboard.core.snapshot.EngineDirectories;
 import io.garboard.core.snapshot.EngineInstaller;
 import io.garboard.core.snapshot.IncomingSnapshots;
 import io.garboard.core.snapshot.OutgoingSnapshots;
@@ -57,7 +60,7 @@ class SnapshotBetweenEnginesTest {
 
     /** The engine and what is above it, of one member. */
     private static final class State {
-        final EngineDirectories site;
+        final DataDir dir;
         final Path snapshots;
         final EngineInstaller installer;
         final BufferedStorage storage;
@@ -65,10 +68,9 @@ class SnapshotBetweenEnginesTest {
         final MvccStore store;
 
         State(Path root, String engine) throws IOException, StorageException {
-            snapshots = Files.createDirectories(root.resolve("snap"));
-            site = new EngineDirectories(path -> open(engine, path), root.resolve("storage"), snapshots);
-            installer = new EngineInstaller(site, new FileDisk(), snapshots);
-            installer.recover();
+            dir = DataDir.of(new FileDisk(), root, null);
+            snapshots = Files.createDirectories(dir.path(Name.SNAP));
+            installer = new EngineInstaller(dir, Engines.verified(dir.disk(), path -> open(engine, path)));
             storage = new BufferedStorage(
                     installer.open(),
                     BufferLimits.DEFAULT,
@@ -130,9 +132,7 @@ class SnapshotBetweenEnginesTest {
         assertThat(receiver.hash()).isEqualTo(sender.hash());
         receiver.storage.close();
         // As a start does; the log was not reset, so it is told why the state is ahead of it.
-        EngineInstaller again = new EngineInstaller(receiver.site, new FileDisk(), receiver.snapshots);
-        again.recover();
-        assertThat(again.unfinished()).isEqualTo(prepared.position());
+        assertThat(InstallMarker.read(receiver.dir)).isEqualTo(prepared.position());
         State reopened = new State(directory.resolve("receiver"), to);
         assertThat(reopened.hash()).isEqualTo(sender.hash());
         reopened.storage.close();

@@ -1,7 +1,10 @@
 package io.garboard.core.member.bootstrap;
 
+import io.garboard.core.datadir.Name;
 import io.garboard.core.wal.MarkerFiles;
 import java.io.IOException;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -11,10 +14,10 @@ import org.slf4j.LoggerFactory;
  */
 public enum Exclusion {
     LOST_DATA(
-            "lost-data-",
+            Name.LOST_DATA,
             "has run before, but has lost its data: writes that it had acknowledged could be lost if it voted again"),
     DIVERGED(
-            "diverged-",
+            Name.DIVERGED,
             "has committed entries that the rest of its cluster lacks. To keep its data instead of theirs, stop them"
                     + " and start it with --force-new-cluster");
 
@@ -23,8 +26,8 @@ public enum Exclusion {
     private final String prefix;
     private final String finding;
 
-    Exclusion(String prefix, String finding) {
-        this.prefix = prefix;
+    Exclusion(Name marker, String finding) {
+        this.prefix = marker.text();
         this.finding = finding;
     }
 
@@ -32,15 +35,8 @@ public enum Exclusion {
     public static final class ExcludedException extends IOException {
         private static final long serialVersionUID = 1L;
 
-        private final Exclusion exclusion;
-
-        ExcludedException(Exclusion exclusion, String message) {
+        public ExcludedException(String message) {
             super(message);
-            this.exclusion = exclusion;
-        }
-
-        public Exclusion exclusion() {
-            return exclusion;
         }
     }
 
@@ -53,22 +49,33 @@ public enum Exclusion {
         }
     }
 
-    void clear(MarkerFiles markers, long memberId) throws IOException {
+    public void clear(MarkerFiles markers, long memberId) throws IOException {
         markers.remove(fileName(memberId));
     }
 
-    public static void check(MarkerFiles markers, long memberId) throws IOException {
-        String id = Long.toHexString(memberId);
+    /** Null unless an earlier run has excluded the member. */
+    public static @Nullable Exclusion of(MarkerFiles markers, long memberId) throws IOException {
         for (Exclusion exclusion : values()) {
             if (markers.contains(exclusion.fileName(memberId))) {
-                throw new ExcludedException(
-                        exclusion,
-                        "an earlier run recorded in " + markers.directory() + " that member " + id
-                                + " " + exclusion.finding + ". To rejoin, remove it (etcdctl member remove " + id
-                                + "), add it again, and start it with empty data and WAL directories and"
-                                + " --initial-cluster-state=existing");
+                return exclusion;
             }
         }
+        return null;
+    }
+
+    public static void check(MarkerFiles markers, long memberId) throws IOException {
+        Exclusion exclusion = of(markers, memberId);
+        if (exclusion != null) {
+            throw new ExcludedException(exclusion.describe(markers.directory(), memberId));
+        }
+    }
+
+    public String describe(Path wal, long memberId) {
+        String id = Long.toHexString(memberId);
+        return "an earlier run recorded in " + wal + " that member " + id + " " + finding
+                + ". To rejoin, remove it (etcdctl member remove " + id
+                + "), add it again, and start it with empty data and WAL directories and"
+                + " --initial-cluster-state=existing";
     }
 
     private String fileName(long memberId) {

@@ -1,6 +1,7 @@
 package io.garboard.core.member.bootstrap;
 
 import io.garboard.core.cluster.ClusterMember;
+import io.garboard.core.datadir.Name;
 import io.garboard.core.membership.ClusterMembership;
 import io.garboard.core.membership.HistoryOrigin;
 import io.garboard.core.wal.MarkerFiles;
@@ -16,8 +17,8 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public final class KnownHistory {
 
-    private static final String STARTED = "started-";
-    private static final String ORIGIN = "origin-";
+    private static final String STARTED = Name.STARTED.text();
+    private static final String ORIGIN = Name.ORIGIN.text();
 
     private final MarkerFiles markers;
     private final ClusterMembership cluster;

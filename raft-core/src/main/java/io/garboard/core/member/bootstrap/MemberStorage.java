@@ -1,18 +1,15 @@
 package io.garboard.core.member.bootstrap;
 
+import io.garboard.core.datadir.DataDir;
+import io.garboard.core.datadir.Engines;
+import io.garboard.core.datadir.Name;
 import io.garboard.core.snapshot.EngineInstaller;
-import io.garboard.core.snapshot.EngineSlots;
-import io.garboard.core.storage.ChecksummedStorage.DamagedRow;
 import io.garboard.core.storage.LocalRows;
-import io.garboard.core.storage.VerifiedStorage;
-import io.garboard.core.wal.Disk;
 import io.garboard.core.wal.MarkerFiles;
 import io.garboard.core.wal.WalIdentity;
 import io.garboard.spi.storage.StateMachineStorage;
 import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
-import java.nio.file.Path;
-import java.util.List;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -25,14 +22,14 @@ public final class MemberStorage {
 
     private final StateMachineStorage engine;
     private final @Nullable EngineInstaller installer;
-    private final boolean dropsDamagedRows;
+
     private final boolean replacesDamaged;
     private int voters;
 
-    private MemberStorage(StateMachineStorage engine, @Nullable EngineInstaller installer, boolean dropsDamagedRows) {
+    private MemberStorage(StateMachineStorage engine, @Nullable EngineInstaller installer) {
         this.engine = engine;
         this.installer = installer;
-        this.dropsDamagedRows = dropsDamagedRows;
+
         this.replacesDamaged = installer != null && installer.isRebuilding();
     }
 
@@ -41,99 +38,28 @@ public final class MemberStorage {
      * tests.
      */
     public static MemberStorage of(StateMachineStorage engine) {
-        return new MemberStorage(engine, null, false);
+        return new MemberStorage(engine, null);
     }
 
     /**
-     * Recovers from an interrupted engine swap and opens the current engine. A corrupt one is replaced with an empty
-     * one if other voters have the data.
+     * Opens the engine in use.
      *
-     * @param directory the snapshot directory, which must exist
-     * @param dropDamagedRows whether a sole voter drops corrupt rows rather than fail to start
+     * @param verify whether the start reads every row, and so finds the corrupt ones
      */
-    public static MemberStorage open(EngineSlots engines, Disk disk, Path directory, boolean dropDamagedRows)
+    public static MemberStorage open(DataDir dir, Engines engines, boolean verify)
             throws StorageException, IOException {
-        EngineInstaller installer = new EngineInstaller(engines, disk, directory);
-        installer.recover();
-        if (installer.isCorrupt()) {
-            return rebuilt(
-                    installer, dropDamagedRows, StorageException.damage("an earlier run found corruption in it"));
-        }
+        EngineInstaller installer = new EngineInstaller(dir, engines);
+        StateMachineStorage engine = installer.open();
         try {
-            StateMachineStorage engine = installer.open();
-            if (dropDamagedRows || installer.mustVerify()) {
-                // Makes startup read every row, and so find the corrupt ones.
+            if (verify || dir.has(Name.VERIFY)) {
                 LocalRows.delete(engine);
-                installer.setMustVerify(false);
+                dir.remove(Name.VERIFY);
             }
-            return new MemberStorage(engine, installer, dropDamagedRows);
-        } catch (StorageException damage) {
-            return rebuilt(installer, dropDamagedRows, damage);
+        } catch (IOException e) {
+            engine.close();
+            throw e;
         }
-    }
-
-    /**
-     * Replaces an unreadable engine, already closed, with an empty one if other voters have the data. Otherwise reopens
-     * it without its corrupt rows.
-     *
-     * @throws StorageException if there is no other voter and rows may not be dropped
-     */
-    public MemberStorage rebuild(StorageException damage) throws StorageException, IOException {
-        if (installer == null) {
-            throw damage;
-        }
-        return rebuilt(installer, dropsDamagedRows, damage);
-    }
-
-    private static MemberStorage rebuilt(EngineInstaller slots, boolean dropDamagedRows, StorageException damage)
-            throws StorageException, IOException {
-        if (!damage.isDamage()) {
-            throw damage;
-        }
-        if (!slots.isReplaceable()) {
-            return new MemberStorage(withoutDamagedRows(slots, dropDamagedRows, damage), slots, false);
-        }
-        LOG.error(
-                "the storage engine is corrupt, check the disk: {}. It is quarantined and will be"
-                        + " rebuilt from the other members",
-                damage.getMessage());
-        slots.putAside();
-        return new MemberStorage(slots.open(), slots, false);
-    }
-
-    private static StateMachineStorage withoutDamagedRows(
-            EngineInstaller slots, boolean dropDamagedRows, StorageException damage)
-            throws StorageException, IOException {
-        StateMachineStorage reopened = slots.open();
-        boolean done = false;
-        try {
-            List<DamagedRow> rows = reopened instanceof VerifiedStorage verified ? verified.damagedRows() : List.of();
-            if (rows.isEmpty() && !damage.isDamage()) {
-                throw damage;
-            }
-            String text = rows.isEmpty()
-                    ? "the storage engine may lack rows: " + damage.getMessage()
-                    : DamagedRows.describe(rows);
-            if (!dropDamagedRows) {
-                throw new StorageException(
-                        StorageException.Kind.CORRUPT,
-                        text + ". Check the disk, and restore a backup; or start once with --drop-damaged-rows to"
-                                + " continue without them: an older value of the same key may reappear",
-                        damage);
-            }
-            LOG.error("{}: dropped because --drop-damaged-rows is set", text);
-            LocalRows.delete(reopened);
-            if (reopened instanceof VerifiedStorage verified) {
-                verified.drop(rows);
-            }
-            slots.setCorrupt(false);
-            done = true;
-            return reopened;
-        } finally {
-            if (!done) {
-                reopened.close();
-            }
-        }
+        return new MemberStorage(engine, installer);
     }
 
     /**
@@ -169,11 +95,7 @@ public final class MemberStorage {
         for (Throwable cause = failure; installer != null && cause != null; cause = cause.getCause()) {
             if (cause instanceof StorageException e && e.kind() == StorageException.Kind.CORRUPT) {
                 try {
-                    if (e.isDamage()) {
-                        installer.setCorrupt(true);
-                    } else {
-                        installer.setMustVerify(true);
-                    }
+                    installer.dir().add(e.isDamage() ? Name.CORRUPT : Name.VERIFY);
                 } catch (IOException unwritable) {
                     failure.addSuppressed(unwritable);
                 }

@@ -2,7 +2,7 @@ package io.garboard.core.member.bootstrap;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.garboard.core.member.space.Purge;
+import io.garboard.core.datadir.Name;
 import io.garboard.core.storage.AppliedPosition;
 import io.garboard.core.storage.LocalRows;
 import io.garboard.core.storage.Tables;
@@ -28,10 +28,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WalBinding {
 
-    private static final String ID = "id-";
+    private static final String ID = Name.WAL_ID.text();
 
     /** A copy of what the segment headers say, for when none of them is readable. */
-    private static final String OWNER = "owner-";
+    private static final String OWNER = Name.OWNER.text();
 
     private static final Pattern OWNER_IDS = Pattern.compile("([0-9a-f]{1,16})-([0-9a-f]{1,16})");
 
@@ -68,7 +68,7 @@ public final class WalBinding {
             }
             wal.removeAll(ID);
             wal.removeAll(OWNER);
-            wal.removeAll(Purge.MARKER);
+            wal.removeAll(Name.PURGED.text());
             KnownHistory.clear(wal);
         } else if (engineId != null && !wal.suffixes(ID).equals(List.of(engineId))) {
             throw mismatch(wal);
@@ -114,7 +114,7 @@ public final class WalBinding {
     }
 
     /** Whose WAL it is; null if that is not recorded. */
-    static @Nullable WalIdentity owner(MarkerFiles wal) throws IOException {
+    public static @Nullable WalIdentity owner(MarkerFiles wal) throws IOException {
         Matcher ids = OWNER_IDS.matcher(String.join(" ", wal.suffixes(OWNER)));
         return ids.matches()
                 ? new WalIdentity(Long.parseUnsignedLong(ids.group(1), 16), Long.parseUnsignedLong(ids.group(2), 16))

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * Keeps the network's peer addresses in step with the applied membership. Initial peers stay reachable until the log
@@ -28,6 +29,7 @@ public final class PeerAddresses {
     private final Map<Long, List<String>> unknownPeers = new LinkedHashMap<>();
 
     private List<PeerAddress> published = List.of();
+    private Map<String, List<String>> configured = Map.of();
     private boolean open;
 
     public PeerAddresses(PeerNetwork network, ClusterMembership cluster, long memberId, ClusterSettings settings) {
@@ -46,7 +48,7 @@ public final class PeerAddresses {
                 .forEach(member -> urls.put(member.id(), member.peerUrls()));
         unknownPeers.keySet().removeIf(cluster::isRemoved);
         urls.putAll(unknownPeers);
-        cluster.members().forEach(member -> urls.put(member.id(), member.peerUrls()));
+        cluster.members().forEach(member -> urls.put(member.id(), urlsOf(member)));
         urls.remove(memberId);
         List<PeerAddress> others = urls.entrySet().stream()
                 .filter(entry -> !entry.getValue().isEmpty())
@@ -57,6 +59,21 @@ public final class PeerAddresses {
             if (open) {
                 network.members(others);
             }
+        }
+    }
+
+    /** Wrong URLs in the membership can only be corrected by a quorum, so the configured ones are tried after them. */
+    private List<String> urlsOf(ClusterMember member) {
+        return Stream.concat(member.peerUrls().stream(), configured.getOrDefault(member.name(), List.of()).stream())
+                .distinct()
+                .toList();
+    }
+
+    /** Sets the peer URLs that this member's configuration has, by name. */
+    public synchronized void configured(Map<String, List<String>> urls) {
+        if (!urls.equals(configured)) {
+            configured = urls;
+            refresh();
         }
     }
 

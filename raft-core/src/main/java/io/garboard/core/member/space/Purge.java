@@ -1,6 +1,7 @@
 package io.garboard.core.member.space;
 
 import io.garboard.core.command.EncryptionState;
+import io.garboard.core.datadir.Name;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.member.state.MemberState;
 import io.garboard.core.node.RaftNode;
@@ -23,7 +24,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Purge {
 
-    public static final String MARKER = "purged-";
+    private static final String MARKER = Name.PURGED.text();
 
     private static final Logger LOG = LoggerFactory.getLogger(Purge.class);
     private static final Pattern MARKER_NUMBERS = Pattern.compile("([0-9]{1,18})-([0-9]{1,18})");

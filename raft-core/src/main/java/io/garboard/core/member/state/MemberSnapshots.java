@@ -2,6 +2,7 @@ package io.garboard.core.member.state;
 
 import io.garboard.core.lease.Lessor;
 import io.garboard.core.node.FaultHandler;
+import io.garboard.core.node.NodeStatus;
 import io.garboard.core.node.RaftNode;
 import io.garboard.core.node.SnapshotSender;
 import io.garboard.core.peer.SnapshotHeader;
@@ -109,9 +110,14 @@ public final class MemberSnapshots implements IncomingSnapshots.Environment, Aut
     @Override
     public boolean isWhole() {
         RaftNode running = node;
-        return running != null
-                && running.appliedIndex() > 0
-                && !running.status().lacksEntries();
+        if (running == null) {
+            return false;
+        }
+        NodeStatus status = running.status();
+        return status.leaderId() != 0
+                && status.appliedIndex() > 0
+                && !status.lacksEntries()
+                && status.lastIndex() >= status.commitIndex();
     }
 
     /** Whether a corrupt engine is being rebuilt. Any thread. */

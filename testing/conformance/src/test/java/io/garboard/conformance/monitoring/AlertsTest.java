@@ -131,8 +131,8 @@ class AlertsTest {
         assertThat(metrics).hasSizeGreaterThan(20);
         // It has a series only while writes are refused.
         metrics.remove("garboard_writes_refused");
-        // Only self-managed members have it; SelfManagedTest awaits its alert.
-        metrics.remove("garboard_self_managed_waiting");
+        // Only self-managed members have these; their tests await the alerts.
+        metrics.removeIf(metric -> metric.startsWith("garboard_self_managed_"));
         for (String metric : metrics) {
             // A duration of which there has been none yet still has its buckets.
             assertThat(prometheus.labelsOf(metric)).contains("instance");

@@ -3,6 +3,11 @@ package io.garboard.server.wiring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.garboard.core.datadir.DataDir;
+import io.garboard.core.datadir.Engines;
+import io.garboard.core.datadir.Name;
+import io.garboard.core.startup.StartFlags;
+import io.garboard.core.startup.Startup;
 import io.garboard.proxy.WarmUp;
 import io.garboard.server.config.ConfigLoader;
 import io.garboard.server.config.ServerConfig;
@@ -18,13 +23,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A start that fails, or was interrupted, leaves data that the old configuration can serve. */
-class DataPreparationTest {
+class ServerHostTest {
     private static final WarmUp WARM_UP = WarmUp.start(false);
 
     @TempDir
@@ -41,7 +47,7 @@ class DataPreparationTest {
     }
 
     private void prepare(String... flags) throws Exception {
-        DataPreparation.run(config(flags), WARM_UP).data().close();
+        new ServerHost(config(flags), WARM_UP).prepare().data().close();
     }
 
     @ParameterizedTest
@@ -63,10 +69,10 @@ class DataPreparationTest {
             })
     void aWrongConfigurationConvertsNothing(String flags, String error) throws Exception {
         Path storage = directory.resolve("data/member/storage");
-        try (DataDirectory data = DataDirectory.open(directory.resolve("data"), null)) {
+        try (DataDirectory data = DataDirectory.open(DataDirectory.at(directory.resolve("data"), null))) {
             BackendCatalog.load(null)
                     .find("lmdb")
-                    .open(config().core().storage(data.storage()))
+                    .open(config().core().storage(data.dir().path(Name.STORAGE)))
                     .close();
         }
         Files.writeString(directory.resolve("junk"), "junk");
@@ -89,22 +95,22 @@ class DataPreparationTest {
     }
 
     @Test
-    void corruptDataOfASelfManagedMemberStaysOnItsBackend() throws Exception {
-        try (DataDirectory data = DataDirectory.open(directory.resolve("data"), null)) {
+    void corruptDataStaysOnItsBackendToBeRepaired() throws Exception {
+        try (DataDirectory data = DataDirectory.open(DataDirectory.at(directory.resolve("data"), null))) {
             BackendCatalog.load(null)
                     .find("lmdb")
-                    .open(config().core().storage(data.storage()))
+                    .open(config().core().storage(data.dir().path(Name.STORAGE)))
                     .close();
-            try (DirectoryStream<Path> files = Files.newDirectoryStream(data.storage(), "*.mdb")) {
+            try (DirectoryStream<Path> files =
+                    Files.newDirectoryStream(data.dir().path(Name.STORAGE), "*.mdb")) {
                 Files.writeString(files.iterator().next(), "corrupt".repeat(5_000));
             }
         }
-        assertThatThrownBy(() -> prepare("--backend=sqlite")).hasMessageContaining("cannot convert");
-
-        var prepared = DataPreparation.run(config("--backend=sqlite", "--self-managed"), WARM_UP);
-        prepared.data().close();
-
-        assertThat(prepared.backend().name()).isEqualTo("lmdb");
+        for (String managed : List.of("--self-managed=false", "--self-managed")) {
+            var prepared = new ServerHost(config("--backend=sqlite", managed), WARM_UP).prepare();
+            prepared.data().close();
+            assertThat(prepared.backend().name()).isEqualTo("lmdb");
+        }
     }
 
     private void create(String files) throws IOException {
@@ -124,9 +130,27 @@ class DataPreparationTest {
     })
     void anInterruptedImportIsRepeatedOrCompleted(String files, boolean repeated, String database) throws Exception {
         create(files);
-        EtcdImport etcd = new EtcdImport(config());
-        etcd.recover();
-        assertThat(etcd.isDue()).isEqualTo(repeated);
+        DataDir dir = DataDirectory.at(directory.resolve("data"), null);
+        Startup startup = new Startup(
+                dir, StartFlags.plain("lmdb", Set.of("lmdb")), config().core().cluster(), new Startup.Host() {
+                    @Override
+                    public Engines engines(String backend) {
+                        throw new AssertionError("no engine is opened");
+                    }
+
+                    @Override
+                    public void lock() throws IOException {
+                        dir.add(Name.LOCK);
+                    }
+                });
+
+        if (repeated) {
+            assertThatThrownBy(startup::prepare).hasMessageContaining("to import it");
+        } else {
+            startup.prepare();
+        }
+
+        assertThat(dir.has(Name.LOCK)).as("etcd's directory gets no lock file").isEqualTo(!repeated);
         assertThat(directory.resolve("data").resolve(database)).exists();
     }
 

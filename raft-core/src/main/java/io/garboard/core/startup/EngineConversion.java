@@ -1,6 +1,9 @@
-package io.garboard.core.snapshot;
+package io.garboard.core.startup;
 
-import io.garboard.core.snapshot.EngineSlots.Slot;
+import io.garboard.core.datadir.DataDir;
+import io.garboard.core.datadir.Engines;
+import io.garboard.core.datadir.Name;
+import io.garboard.core.datadir.Swap;
 import io.garboard.core.storage.ChecksummedStorage;
 import io.garboard.core.storage.EngineLoader;
 import io.garboard.core.storage.Tables;
@@ -20,8 +23,6 @@ import org.slf4j.LoggerFactory;
  * Copies a stopped member's engine into another backend, row for row. The WAL is untouched, so entries that the old engine
  * had not applied are applied to the new one.
  *
- * <p>The rename of the verified copy to CURRENT commits it. After a crash before that, {@link #recover} rolls back. It has
- * slots of its own because a snapshot install may be unfinished at the same time.
  */
 public final class EngineConversion {
     private static final Logger LOG = LoggerFactory.getLogger(EngineConversion.class);
@@ -30,42 +31,31 @@ public final class EngineConversion {
 
     private EngineConversion() {}
 
-    /** Cleans up after an interrupted conversion. Opens no engine. */
-    public static void recover(EngineSlots engines) throws IOException {
-        if (engines.isUsed(Slot.REPLACED) && (engines.isUsed(Slot.CONVERTED) || !engines.isUsed(Slot.CURRENT))) {
-            engines.move(Slot.REPLACED, Slot.CURRENT);
-        }
-        engines.delete(Slot.CONVERTED);
-        engines.delete(Slot.REPLACED);
-    }
-
-    /** Converts CURRENT. The first two arguments name the same slots, and open them with the old and the new backend. */
-    public static void run(EngineSlots from, EngineSlots to) throws IOException, StorageException {
-        try (StateMachineStorage source = from.open(Slot.CURRENT);
+    public static void run(DataDir dir, Engines from, Engines to) throws IOException, StorageException {
+        Swap swap = new Swap(dir);
+        try (StateMachineStorage source = from.open(dir.path(Name.STORAGE));
                 ReadView rows = source.openReadView()) {
             long bytes = source.size().inUseBytes();
             long needed = bytes + bytes / 2 + SPARE_BYTES;
-            long free = to.usableBytes();
+            long free = dir.disk().usableBytes(dir.path(Name.SNAP));
             if (free < needed) {
                 throw new IOException(
                         "the copy needs " + (needed >> 20) + " MiB of free space, and there are " + (free >> 20));
             }
             long copied;
-            try (StateMachineStorage target = to.open(Slot.CONVERTED)) {
+            try (StateMachineStorage target = to.open(dir.path(Name.CONVERTED))) {
                 copied = copy(rows, target, bytes);
             }
             // Reopened, to compare what the backend has stored and not what it remembers.
-            try (StateMachineStorage target = to.open(Slot.CONVERTED);
+            try (StateMachineStorage target = to.open(dir.path(Name.CONVERTED));
                     ReadView copy = target.openReadView()) {
                 verify(rows, copy, copied);
             }
         } catch (IOException | StorageException | RuntimeException e) {
-            to.delete(Slot.CONVERTED);
+            swap.discard(dir.path(Name.CONVERTED));
             throw e;
         }
-        to.move(Slot.CURRENT, Slot.REPLACED);
-        to.move(Slot.CONVERTED, Slot.CURRENT);
-        to.delete(Slot.REPLACED);
+        swap.commitConversion();
     }
 
     private static long copy(ReadView source, StateMachineStorage target, long totalBytes) throws StorageException {

@@ -1,10 +1,13 @@
-package io.garboard.core.selfmanaged;
+package io.garboard.core.startup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.garboard.core.peer.wire.ManagedMember;
 import io.garboard.core.peer.wire.ManagedStatus;
 import io.garboard.core.peer.wire.ManagedStatus.State;
+import io.garboard.core.selfmanaged.Backups;
+import io.garboard.core.selfmanaged.ClusterGoal;
+import io.garboard.core.selfmanaged.Survey;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -13,8 +16,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The manual's table. A member is a state, or LEADER, INVITER, RIVAL (another cluster's leader), DISSENTER or SILENT. */
-class StartPolicyTest {
+/** The manual's table. A member is a state, or LEADER, INVITER, RIVAL (another cluster's leader), FORCED, DISSENTER or SILENT. */
+class ClusterPolicyTest {
 
     private static final long CANDIDATE = 99;
     private static final List<ManagedMember> WANTED = Stream.of("m1", "m2", "m3")
@@ -28,6 +31,7 @@ class StartPolicyTest {
             0, EMPTY,    EMPTY,     EMPTY,    ONE,     Restore
             1, EMPTY,    EMPTY,     EMPTY,    NONE,    FORMING
             1, EMPTY,    EMPTY,     EMPTY,    ONE,     FORMING
+            0, EMPTY,    EMPTY,     EMPTY,    IN_USE,  BACKUP_STORE
             0, EMPTY,    EMPTY,     EMPTY,    SEVERAL, SEVERAL_HISTORIES
             0, EMPTY,    EMPTY,     EMPTY,    UNKNOWN, BACKUP_STORE
             0, EMPTY,    EMPTY,     SILENT,   ONE,     NO_ANSWER
@@ -41,6 +45,7 @@ class StartPolicyTest {
             0, EMPTY,    INVITER,   SILENT,   UNKNOWN, Join
             0, UNUSABLE, INVITER,   RUNNING,  NONE,    Join
             0, EMPTY,    INVITER,   RIVAL,    NONE,    SEVERAL_CLUSTERS
+            0, EMPTY,    INVITER,   FORCED,   NONE,    SEVERAL_CLUSTERS
             """)
     void decides(int self, String first, String second, String third, Backups.Histories store, String expected) {
         List<String> kinds = List.of(first, second, third);
@@ -58,17 +63,42 @@ class StartPolicyTest {
 
     @ParameterizedTest
     @CsvSource({
-        "SILENT, true, Start",
-        "STOPPED, true, Start",
-        "RUNNING, true, CONTINUE_FROM",
-        "SILENT, false, CONTINUE_FROM"
+        "SILENT, true, false, Start forced",
+        "STOPPED, true, false, Start",
+        "RUNNING, true, false, Start",
+        "STOPPED, true, true, Start forced",
+        "RUNNING, true, true, CONTINUE_FROM",
+        "LEADER, true, true, NoteDecision",
+        "SILENT, false, false, CONTINUE_FROM"
     })
-    void aSurvivorContinuesOnlyOnceNoOtherMemberRuns(String other, boolean quiet, String expected) {
+    void aSurvivorContinuesOnlyWithoutAQuorumAndOnceNoOtherMemberRuns(
+            String other, boolean quiet, boolean leaderless, String expected) {
         Map<List<String>, ManagedStatus> answers =
                 other.equals("SILENT") ? Map.of() : Map.of(WANTED.get(1).getPeerUrlsList(), status(1, other));
-        ClusterGoal goal = new ClusterGoal(WANTED, true, true, null, new ClusterGoal.ContinueFrom("a", "m1"));
+        ClusterGoal.ContinueFrom setting = new ClusterGoal.ContinueFrom("a", "m1");
+        ClusterGoal goal = new ClusterGoal(WANTED, true, true, null, setting);
+        ManagedStatus own = status(0, "STOPPED").toBuilder()
+                .addAllDecisions(leaderless ? List.of(setting.leaderless()) : List.of())
+                .build();
 
-        assertThat(decide(status(0, "STOPPED"), goal, answers, quiet, Backups.Histories.NONE))
+        assertThat(decide(own, goal, answers, quiet, Backups.Histories.NONE)).isEqualTo(expected);
+    }
+
+    /** An empty store has no files for any setting. */
+    @ParameterizedTest
+    @CsvSource({"STOPPED, false, Reject", "STOPPED, true, Start", "EMPTY, false, RESTORE", "UNUSABLE, false, RESTORE"})
+    void anImpossibleRestoreKeepsNoMemberWithDataFromStarting(String state, boolean rejected, String expected) {
+        ClusterGoal.Restore setting = new ClusterGoal.Restore("a", null, 7, "");
+        ManagedStatus own = status(0, state).toBuilder()
+                .addAllDecisions(rejected ? List.of(setting.rejection()) : List.of())
+                .build();
+
+        assertThat(decide(
+                        own,
+                        new ClusterGoal(WANTED, true, true, setting, null),
+                        Map.of(),
+                        true,
+                        Backups.Histories.NONE))
                 .isEqualTo(expected);
     }
 
@@ -90,29 +120,31 @@ class StartPolicyTest {
             Map<List<String>, ManagedStatus> answers,
             boolean quiet,
             Backups.Histories store) {
-        StartPolicy.Action action = new StartPolicy(
-                        own,
-                        CANDIDATE,
-                        "",
-                        goal,
-                        new Survey(answers, Map.of()),
-                        quiet,
-                        () -> new Backups.Listing(store, "", Set.of()))
-                .decide();
-        return action instanceof StartPolicy.Wait wait
+        Backups.Listing listing =
+                new Backups.Listing(store, "", Set.of(), store == Backups.Histories.NONE ? "no files" : "");
+        Peers peers = new Peers(new Survey(answers, Map.of()), CANDIDATE, quiet, () -> listing);
+        Step step = new ClusterPolicy(own, "", true, goal, peers).decide();
+        return step instanceof Step.Wait wait
                 ? wait.waiting().reason().name()
-                : action.getClass().getSimpleName();
+                : step.getClass().getSimpleName() + (step.equals(new Step.Start(true)) ? " forced" : "");
     }
 
     private static ManagedStatus status(int number, String kind) {
         ManagedStatus.Builder status =
                 ManagedStatus.newBuilder().setName(WANTED.get(number).getName()).addAllWanted(WANTED);
         switch (kind) {
-            case "LEADER" -> status.setState(State.RUNNING).setLeader(true);
+            case "LEADER" -> status.setState(State.RUNNING).setLeader(true).addMembersBuilder();
+            case "FORCED" ->
+                status.setState(State.RUNNING)
+                        .setLeader(true)
+                        .setMemberId(3)
+                        .addMembersBuilder()
+                        .setId(3);
             case "RIVAL" -> status.setState(State.RUNNING).setLeader(true).setClusterId(2);
             case "INVITER" ->
                 status.setState(State.RUNNING)
                         .setLeader(true)
+                        .addMembers(ManagedMember.getDefaultInstance())
                         .addMembersBuilder()
                         .setId(CANDIDATE);
             case "DISSENTER" -> status.setState(State.EMPTY).removeWanted(0);

@@ -1,4 +1,4 @@
-package io.garboard.core.selfmanaged;
+package io.garboard.core.startup;
 
 import static io.garboard.core.selfmanaged.Survey.names;
 import static io.garboard.core.selfmanaged.Waiting.RESTORE_SETTING;
@@ -6,52 +6,33 @@ import static io.garboard.core.selfmanaged.Waiting.RESTORE_SETTING;
 import io.garboard.core.peer.wire.ManagedMember;
 import io.garboard.core.peer.wire.ManagedStatus;
 import io.garboard.core.peer.wire.ManagedStatus.State;
+import io.garboard.core.selfmanaged.Backups;
+import io.garboard.core.selfmanaged.ClusterGoal;
+import io.garboard.core.selfmanaged.Survey;
+import io.garboard.core.selfmanaged.Waiting;
 import io.garboard.core.selfmanaged.Waiting.Reason;
+import io.garboard.core.startup.Step.Found;
+import io.garboard.core.startup.Step.Join;
+import io.garboard.core.startup.Step.NoteDecision;
+import io.garboard.core.startup.Step.Obsolete;
+import io.garboard.core.startup.Step.Reject;
+import io.garboard.core.startup.Step.Restore;
+import io.garboard.core.startup.Step.Start;
+import io.garboard.core.startup.Step.Wait;
 import java.util.List;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides how a member starts. A pure function of its components.
+ * The part of {@link StartPolicy} in which a self-managed member goes by the other members and the backup store.
  *
- * @param candidateId under which this process would join
  * @param finding why its data is unusable, if it is
- * @param quiet whether no running member has called for a while: one that {@code goal} does not name could
- * @param backups asked only if the decision depends on it
+ * @param mayRun whether it can start on its data as it is
  */
-record StartPolicy(
-        ManagedStatus own,
-        long candidateId,
-        String finding,
-        ClusterGoal goal,
-        Survey peers,
-        boolean quiet,
-        Supplier<Backups.Listing> backups) {
+record ClusterPolicy(ManagedStatus own, String finding, boolean mayRun, ClusterGoal goal, Peers outside) {
 
-    sealed interface Action {}
-
-    /** Starts on its data. */
-    record Start(boolean forceNewCluster) implements Action {}
-
-    record Found() implements Action {}
-
-    record Restore(ClusterGoal.@Nullable Restore setting) implements Action {}
-
-    /** {@code inviter} lists the candidate id, so a quorum has added it. */
-    record Join(ManagedStatus inviter) implements Action {}
-
-    /** Notes that a setting needs nothing more from this member. */
-    record NoteDecision(String decision) implements Action {}
-
-    /** Notes that the member's data has been superseded. */
-    record Obsolete() implements Action {}
-
-    /** Asks again later. A leader adds the member only while {@code joinable}. */
-    record Wait(Waiting waiting, boolean joinable) implements Action {}
-
-    Action decide() {
+    Step decide() {
         ClusterGoal.Restore restore = goal.restore();
-        if (restore != null && !own.getDecisionsList().contains(restore.decision())) {
+        if (restore != null && restore.isPending(own.getDecisionsList())) {
             return restore(restore);
         }
         if (own.getState() != State.STOPPED) {
@@ -64,15 +45,16 @@ record StartPolicy(
         return new Start(false);
     }
 
-    private Action withoutData() {
+    private Step withoutData() {
         if (Survey.ownUrls(own).isEmpty()) {
             return hold(unwanted());
         }
-        List<ManagedStatus> leaders = peers.where(ManagedStatus::getLeader);
-        if (leaders.stream().map(ManagedStatus::getClusterId).distinct().count() > 1) {
+        List<ManagedStatus> leaders = peers().where(ManagedStatus::getLeader);
+        // A forced cluster has the id of the one that it left.
+        if (leaders.stream().anyMatch(one -> leaders.stream().anyMatch(other -> !Survey.isSameCluster(one, other)))) {
             return hold(Waiting.severalClusters(names(leaders).toString()));
         }
-        List<ManagedStatus> inviters = peers.where(peer -> Survey.lists(peer, candidateId));
+        List<ManagedStatus> inviters = peers().where(peer -> Survey.lists(peer, outside.candidateId()));
         if (!inviters.isEmpty()) {
             return new Join(inviters.get(0));
         }
@@ -81,7 +63,7 @@ record StartPolicy(
     }
 
     private Waiting joining(ManagedStatus leader) {
-        boolean named = peers.where(peer -> peer.getState() == State.RUNNING).stream()
+        boolean named = peers().where(peer -> peer.getState() == State.RUNNING).stream()
                 .flatMap(peer -> peer.getWantedList().stream())
                 .anyMatch(member -> member.getPeerUrlsList().equals(Survey.ownUrls(own)));
         if (!named) {
@@ -96,22 +78,22 @@ record StartPolicy(
     }
 
     private @Nullable Waiting obstacleToFounding() {
-        List<ManagedStatus> survivors = peers.where(Survey::hasUsableData);
+        List<ManagedStatus> survivors = peers().where(Survey::hasUsableData);
         if (!survivors.isEmpty()) {
             return Waiting.noQuorum(
                     "of the members that answer, " + names(survivors) + " have data, and none is a self-managed leader",
                     Survey.newest(survivors));
         }
         for (ManagedMember other : goal.except(own.getName())) {
-            if (peers.of(other) == null) {
+            if (peers().of(other) == null) {
                 return new Waiting(
                         Reason.NO_ANSWER,
-                        peers.silence(other)
+                        peers().silence(other)
                                 + ", and may have the cluster's data. Start it with --self-managed, or remove it"
                                 + " from every member's --initial-cluster");
             }
         }
-        List<ManagedStatus> damaged = peers.where(peer -> peer.getState() != State.EMPTY);
+        List<ManagedStatus> damaged = peers().where(peer -> peer.getState() != State.EMPTY);
         if (own.getState() != State.EMPTY || !damaged.isEmpty()) {
             return new Waiting(
                     Reason.UNUSABLE_DATA,
@@ -127,20 +109,20 @@ record StartPolicy(
     /** Every other member has answered. */
     private @Nullable Waiting obstacleToFounder() {
         List<ManagedStatus> dissenters =
-                peers.where(peer -> !peer.getWantedList().equals(goal.members()));
+                peers().where(peer -> !peer.getWantedList().equals(goal.members()));
         if (!dissenters.isEmpty()) {
             return new Waiting(
                     Reason.CONFIGURATION,
                     names(dissenters) + " have another --initial-cluster: give every member the same");
         }
-        ManagedStatus founder = peers.of(goal.founder());
+        ManagedStatus founder = peers().of(goal.founder());
         if (!goal.founder().getName().equals(own.getName())) {
             return new Waiting(
                     Reason.FORMING,
-                    goal.founder().getName() + " is to found or restore the cluster"
+                    goal.founder().getName() + " founds or restores the cluster, and has not done so yet"
                             + (founder == null || founder.getWaiting().isEmpty() ? "" : ": " + founder.getWaiting()));
         }
-        return quiet
+        return outside.quiet()
                 ? null
                 : new Waiting(
                         Reason.FORMING,
@@ -148,8 +130,8 @@ record StartPolicy(
                                 + " calling: add it, or stop it");
     }
 
-    private Action foundOrRestore() {
-        Backups.Listing listing = backups.get();
+    private Step foundOrRestore() {
+        Backups.Listing listing = outside.backups().get();
         return switch (listing.histories()) {
             case NONE ->
                 goal.mayFound()
@@ -161,6 +143,13 @@ record StartPolicy(
                                                 + " --initial-cluster-state=existing"),
                                 true);
             case ONE -> new Restore(null);
+            case IN_USE ->
+                new Wait(
+                        new Waiting(
+                                Reason.BACKUP_STORE,
+                                "the backup store was written a moment ago (" + listing.detail()
+                                        + "), and is restored once that stops. If another cluster uses it, give this one a store of its own"),
+                        true);
             case SEVERAL ->
                 new Wait(
                         new Waiting(
@@ -174,15 +163,29 @@ record StartPolicy(
     }
 
     /** This member's data is from before the setting, or it has none. */
-    private Action restore(ClusterGoal.Restore setting) {
+    private Step restore(ClusterGoal.Restore setting) {
         List<ManagedStatus> informed =
-                peers.where(peer -> peer.getDecisionsList().contains(setting.decision()));
+                peers().where(peer -> peer.getDecisionsList().contains(setting.decision()));
+        List<ManagedStatus> rejecting =
+                peers().where(peer -> peer.getDecisionsList().contains(setting.rejection()));
+        if (informed.isEmpty() && !rejecting.isEmpty()) {
+            return own.getState() == State.STOPPED
+                    ? new Reject(setting, names(rejecting) + " rejected it")
+                    : withoutData();
+        }
         if (informed.isEmpty()) {
-            Backups.Listing listing = backups.get();
+            Backups.Listing listing = outside.backups().get();
             if (listing.histories() == Backups.Histories.UNKNOWN) {
                 return hold(unreadable(listing));
             }
             if (!listing.restoreIds().contains(setting.id())) {
+                if (!listing.impossible().isEmpty()) {
+                    return own.getState() == State.STOPPED
+                            ? new Reject(setting, listing.impossible())
+                            : hold(new Waiting(
+                                    Reason.RESTORE,
+                                    "restore " + setting.id() + " is impossible: " + listing.impossible()));
+                }
                 Waiting obstacle = obstacleToRestore(setting);
                 return obstacle == null ? new Restore(setting) : hold(obstacle);
             }
@@ -210,14 +213,14 @@ record StartPolicy(
                     : new Waiting(Reason.RESTORE, "this member leaves once restore " + setting.id() + " is done");
         }
         for (ManagedMember other : goal.except(own.getName())) {
-            ManagedStatus peer = peers.of(other);
+            ManagedStatus peer = peers().of(other);
             if (peer == null
                     || peer.getState() == State.RUNNING
                     || !peer.getRestoreId().equals(setting.id())) {
                 return new Waiting(
                         Reason.RESTORE,
                         "restore " + setting.id() + " begins when every member has stopped for it, but "
-                                + (peer == null ? peers.silence(other) : other.getName() + " has not")
+                                + (peer == null ? peers().silence(other) : other.getName() + " has not")
                                 + ". Restart it with the setting, or remove the setting here");
             }
         }
@@ -225,15 +228,25 @@ record StartPolicy(
     }
 
     /** This member's data is from before the setting. */
-    private Action continueFrom(ClusterGoal.ContinueFrom setting) {
+    private Step continueFrom(ClusterGoal.ContinueFrom setting) {
         List<ManagedStatus> cluster =
-                peers.where(peer -> Survey.hasUsableData(peer) && peer.getClusterId() == own.getClusterId());
+                peers().where(peer -> Survey.hasUsableData(peer) && peer.getClusterId() == own.getClusterId());
+        if (cluster.stream().anyMatch(peer -> peer.getLeader() && Survey.lists(peer, own.getMemberId()))) {
+            return new NoteDecision(setting.decision());
+        }
         for (ManagedStatus peer : cluster) {
             if (peer.getLeader()) {
-                boolean removed =
-                        peer.getDecisionsList().contains(setting.decision()) && !Survey.lists(peer, own.getMemberId());
-                return removed ? new Obsolete() : new NoteDecision(setting.decision());
+                return peer.getDecisionsList().contains(setting.decision())
+                        ? new Obsolete()
+                        : new NoteDecision(setting.decision());
             }
+        }
+        // The quorum may not be lost at all, so it is tried first.
+        if (mayRun
+                && cluster.size() + 1 >= goal.majority()
+                && !cluster.isEmpty()
+                && !own.getDecisionsList().contains(setting.leaderless())) {
+            return new Start(false);
         }
         if (setting.member().equals(own.getName())) {
             // The others found the setting unnecessary when they had a quorum.
@@ -243,7 +256,7 @@ record StartPolicy(
                 return new NoteDecision(setting.decision());
             }
             // Members that run may be about to elect a leader, and would then serve beside this one.
-            return quiet && cluster.stream().noneMatch(peer -> peer.getState() == State.RUNNING)
+            return outside.quiet() && cluster.stream().noneMatch(peer -> peer.getState() == State.RUNNING)
                     ? new Start(true)
                     : hold(
                             new Waiting(
@@ -254,6 +267,10 @@ record StartPolicy(
                 Reason.CONTINUE_FROM,
                 "the cluster is to continue from " + setting.member() + ", which does not lead yet. Restart it with the"
                         + " setting; if it has no usable data, name another member, under a new id"));
+    }
+
+    private Survey peers() {
+        return outside.survey();
     }
 
     private Waiting unwanted() {

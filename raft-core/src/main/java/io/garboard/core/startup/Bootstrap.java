@@ -1,11 +1,11 @@
-package io.garboard.core.member.bootstrap;
+package io.garboard.core.startup;
 
 import io.garboard.core.cluster.ClusterMember;
+import io.garboard.core.member.bootstrap.Exclusion;
 import io.garboard.core.member.state.ClusterSettings;
 import io.garboard.core.peer.PeerDirectory;
 import io.garboard.core.peer.PeerDirectory.RemoteCluster;
 import io.garboard.core.wal.MarkerFiles;
-import io.garboard.core.wal.WalCorruptException;
 import io.garboard.core.wal.WalIdentity;
 import io.garboard.core.wal.WriteAheadLog;
 import java.io.IOException;
@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides who a member is and whether it may start: from its WAL if it has one, else from {@code --initial-cluster}, else from
- * the cluster that it joins.
+ * Finds the identity of a member that is not self-managed, at its first start: from {@code --initial-cluster}, or from the cluster
+ * that it joins.
  *
  * <p>Source: etcd's {@code server/etcdserver/bootstrap.go}.
  */
@@ -61,38 +61,27 @@ public final class Bootstrap {
     }
 
     /**
-     * Runs before each start.
-     *
+     * @param known the identity in the WAL; null if there is no WAL
      * @param rules the settings, without founders or remotes
      * @throws Exclusion.ExcludedException if an earlier run has excluded the member
      */
-    public static Result run(ClusterSettings rules, InitialFlags flags, MarkerFiles wal, PeerDirectory directory)
+    public static Result run(
+            @Nullable WalIdentity known,
+            ClusterSettings rules,
+            InitialFlags flags,
+            MarkerFiles wal,
+            PeerDirectory directory)
             throws IOException {
         Bootstrap bootstrap = new Bootstrap(rules, flags, wal, directory);
-        WalIdentity known = bootstrap.identity();
+
         if (known != null) {
             return bootstrap.restart(known);
         }
         return flags.joinsExisting() ? bootstrap.join() : bootstrap.found();
     }
 
-    private @Nullable WalIdentity identity() throws IOException {
-        try {
-            return WriteAheadLog.identity(wal.disk(), wal.directory());
-        } catch (WalCorruptException e) {
-            WalIdentity owner = WalBinding.owner(wal);
-            if (owner == null) {
-                throw e;
-            }
-            return owner;
-        }
-    }
-
     private Result restart(WalIdentity identity) throws IOException {
-        if (rules.forceNew()) {
-            Exclusion.DIVERGED.clear(wal, identity.memberId());
-        }
-        Exclusion.check(wal, identity.memberId());
+
         if (!flags.joinsExisting() && WriteAheadLog.isBlank(wal.disk(), wal.directory())) {
             // Without the founding entries, no member would ever campaign.
             Result founding = flags.founding();

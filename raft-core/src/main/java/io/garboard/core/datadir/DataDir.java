@@ -1,0 +1,149 @@
+package io.garboard.core.datadir;
+
+import io.garboard.core.wal.Disk;
+import io.garboard.core.wal.MarkerFiles;
+import io.garboard.core.wal.WriteAheadLog;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Where a member's files are, and its marker files. Any thread.
+ *
+ * @param wal inside {@code root}, unless {@code --wal-dir} is given
+ */
+public record DataDir(Disk disk, Path root, Path wal) {
+
+    private static final Pattern COPY = Pattern.compile(Name.SET_ASIDE.text() + "(?:-([1-9]\\d{0,8}))?");
+
+    public static DataDir of(Disk disk, Path root, @Nullable Path walDir) {
+        return new DataDir(
+                disk,
+                root,
+                walDir != null ? walDir : root.resolve(Name.MEMBER.text()).resolve(Name.WAL.text()));
+    }
+
+    public Path path(Name name) {
+        return name == Name.WAL ? wal : parent(name).resolve(name.text());
+    }
+
+    private Path parent(Name name) {
+        Name parent = name.parent();
+        return parent == null ? root : path(parent);
+    }
+
+    public boolean hasOwnWalDirectory() {
+        return !wal.equals(path(Name.MEMBER).resolve(Name.WAL.text()));
+    }
+
+    private MarkerFiles beside(Name name) {
+        return new MarkerFiles(disk, parent(name));
+    }
+
+    public boolean has(Name name) throws IOException {
+        return beside(name).contains(name.text());
+    }
+
+    /** Whether the directory holds anything, complete or not. */
+    public boolean isUsed(Name directory) throws IOException {
+        return disk.list(path(directory)).stream().anyMatch(file -> !file.equals("lost+found"));
+    }
+
+    public List<String> suffixes(Name prefix) throws IOException {
+        return beside(prefix).suffixes(prefix.text());
+    }
+
+    /** Creates a marker file; durable when it returns. */
+    public void add(Name marker) throws IOException {
+        add(marker, "");
+    }
+
+    public void add(Name prefix, String suffix) throws IOException {
+        beside(prefix).add(prefix.text() + suffix);
+    }
+
+    /** Deletes a marker file if it exists; durable when it returns. */
+    public void remove(Name marker) throws IOException {
+        remove(marker, "");
+    }
+
+    public void remove(Name prefix, String suffix) throws IOException {
+        beside(prefix).remove(prefix.text() + suffix);
+    }
+
+    public void removeAll(Name prefix) throws IOException {
+        beside(prefix).removeAll(prefix.text());
+    }
+
+    public boolean hasWal() throws IOException {
+        return WriteAheadLog.exists(disk, wal);
+    }
+
+    /** The WAL's segments and marker files. */
+    public List<String> walFiles() throws IOException {
+        return disk.list(wal).stream().filter(Name::isOfWal).sorted().toList();
+    }
+
+    /** Whether there is a WAL or an engine, usable or not. */
+    public boolean hasData() throws IOException {
+        return hasWal() || isUsed(Name.STORAGE);
+    }
+
+    /**
+     * The place of a kept copy, which is a data directory of its own. A {@code --wal-dir} may be on another file system, so its
+     * files stay inside it.
+     */
+    public DataDir copy(int number) {
+        String name = Name.SET_ASIDE.text() + (number == 1 ? "" : "-" + number);
+        return of(disk, path(Name.MEMBER).resolve(name), hasOwnWalDirectory() ? wal.resolve(name) : null);
+    }
+
+    /** The numbers that are taken, also by copies that are empty. */
+    NavigableSet<Integer> copyNumbers() throws IOException {
+        NavigableSet<Integer> numbers = new TreeSet<>();
+        for (Path directory : List.of(path(Name.MEMBER), wal)) {
+            for (String file : disk.list(directory)) {
+                Matcher name = COPY.matcher(file);
+                if (name.matches()) {
+                    numbers.add(name.group(1) == null ? 1 : Integer.parseInt(name.group(1)));
+                }
+            }
+        }
+        return numbers;
+    }
+
+    /** The numbers that the markers with this prefix end with. */
+    List<Integer> numbers(Name prefix) throws IOException {
+        return suffixes(prefix).stream()
+                .filter(suffix -> suffix.matches("\\d{1,9}"))
+                .map(Integer::valueOf)
+                .toList();
+    }
+
+    /** The data that was set aside, oldest first. */
+    public List<KeptCopy> copies() throws IOException {
+        List<Integer> temporary = numbers(Name.REPAIRS);
+        List<KeptCopy> copies = new ArrayList<>();
+        for (int number : copyNumbers()) {
+            DataDir copy = copy(number);
+            if (copy.hasData()) {
+                copies.add(new KeptCopy(
+                        number, copy, copy.isUsed(Name.STORAGE), copy.hasWal(), temporary.contains(number)));
+            }
+        }
+        return copies;
+    }
+
+    /** Where etcd's files are kept after an import, oldest first. */
+    public List<Path> etcdCopies() throws IOException {
+        return suffixes(Name.BEFORE_IMPORT).stream()
+                .map(suffix -> root.resolve(Name.BEFORE_IMPORT.text() + suffix))
+                .toList();
+    }
+}

@@ -1,0 +1,82 @@
+package io.garboard.core.datadir;
+
+import io.garboard.core.wal.WriteAheadLog;
+import io.garboard.spi.storage.EngineMarker;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Every name in a data directory. They are part of the data format: add, and never rename. A name that ends with a dash is a
+ * prefix. docs/architecture.md says what each means.
+ */
+public enum Name {
+    MEMBER(null, "member"),
+    UNFINISHED(null, "member.unfinished"),
+    IMPORTING(null, "member.importing"),
+    BEFORE_IMPORT(null, "etcd-before-import"),
+
+    LOCK(MEMBER, "LOCK"),
+    NEW_HISTORY(MEMBER, "NEW-HISTORY"),
+    IMPORTED(MEMBER, "IMPORTED"),
+    SETTING_ASIDE(MEMBER, "SETTING-ASIDE"),
+    INCOMPLETE(MEMBER, "INCOMPLETE"),
+    PUT_BACK(MEMBER, "PUT-BACK-"),
+    SET_ASIDE(MEMBER, "set-aside"),
+    BACKUP(MEMBER, "backup"),
+
+    STORAGE(MEMBER, "storage"),
+    ENGINE(STORAGE, EngineMarker.FILE_NAME),
+
+    SNAP(MEMBER, "snap"),
+    ETCD_DATABASE(SNAP, "db"),
+    NEXT(SNAP, "engine.next"),
+    PREVIOUS(SNAP, "engine.previous"),
+    CONVERTED(SNAP, "engine.converted"),
+    REPLACED(SNAP, "engine.replaced"),
+    INSTALL(SNAP, "INSTALL"),
+    CORRUPT(SNAP, "CORRUPT"),
+    VERIFY(SNAP, "VERIFY"),
+    REPLACEABLE(SNAP, "REPLACEABLE"),
+    REBUILD(SNAP, "REBUILD"),
+    REPAIRS(SNAP, "repairs-"),
+
+    WAL(MEMBER, "wal"),
+    WAL_LOCK(WAL, WriteAheadLog.LOCK_NAME),
+    FSYNC_FAILED(WAL, WriteAheadLog.FSYNC_FAILED_NAME),
+    WAL_ID(WAL, "id-"),
+    OWNER(WAL, "owner-"),
+    STARTED(WAL, "started-"),
+    ORIGIN(WAL, "origin-"),
+    PURGED(WAL, "purged-"),
+    LOST_DATA(WAL, "lost-data-"),
+    DIVERGED(WAL, "diverged-"),
+    OBSOLETE(WAL, "obsolete"),
+    FORMING(WAL, "forming"),
+    DECIDED(WAL, "decided-");
+
+    private final @Nullable Name parent;
+    private final String text;
+
+    Name(@Nullable Name parent, String text) {
+        this.parent = parent;
+        this.text = text;
+    }
+
+    /** Null at the top of the data directory. */
+    @Nullable
+    Name parent() {
+        return parent;
+    }
+
+    public String text() {
+        return text;
+    }
+
+    /** Whether a file in a WAL directory is Garboard's. A {@code --wal-dir} may hold other files too. */
+    static boolean isOfWal(String file) {
+        return file.endsWith(".wal")
+                || Stream.of(values())
+                        .anyMatch(name -> name.parent == WAL
+                                && (name.text.endsWith("-") ? file.startsWith(name.text) : file.equals(name.text)));
+    }
+}

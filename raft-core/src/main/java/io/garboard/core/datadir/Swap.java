@@ -1,0 +1,375 @@
+package io.garboard.core.datadir;
+
+import io.garboard.core.storage.AppliedPosition;
+import io.garboard.core.wal.DiskFile;
+import io.garboard.core.wal.MarkerFiles;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Replaces a member's data. New data is built beside the old, which is then renamed away, and the new renamed into its place. A
+ * rename never overwrites data. After a crash, {@link #interrupted} names what {@link #finish} has to do.
+ *
+ * <p>Old data is deleted only if the new is durable and holds all of it: after a conversion, a snapshot of the same log, or a
+ * completed repair. Everything else becomes a {@link KeptCopy}.
+ *
+ * <p>Engines must be closed while they are moved.
+ */
+public record Swap(DataDir dir) {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Swap.class);
+    private static final int COPY_BYTES = 1 << 16;
+
+    /** An operation that a crash has interrupted. */
+    public enum Interrupted {
+        IMPORT,
+        SETTING_ASIDE,
+        PUT_BACK,
+        /** The member had not started on its new data. */
+        NEW_DATA,
+        CONVERSION,
+        SNAPSHOT,
+        QUARANTINE
+    }
+
+    /** The first operation to finish; null if there is none. Only reads. */
+    public @Nullable Interrupted interrupted() throws IOException {
+        if (dir.has(Name.IMPORTING)) {
+            return Interrupted.IMPORT;
+        } else if (dir.has(Name.SETTING_ASIDE)) {
+            return Interrupted.SETTING_ASIDE;
+        } else if (!dir.numbers(Name.PUT_BACK).isEmpty()) {
+            return Interrupted.PUT_BACK;
+        } else if (dir.has(Name.INCOMPLETE)
+                && (dir.hasData() || dir.isUsed(Name.SNAP) || !dir.walFiles().isEmpty())) {
+            return Interrupted.NEW_DATA;
+        } else if (dir.has(Name.CONVERTED) || dir.has(Name.REPLACED)) {
+            return Interrupted.CONVERSION;
+        } else if (dir.has(Name.NEXT) || dir.has(Name.PREVIOUS)) {
+            return Interrupted.SNAPSHOT;
+        }
+        return dir.has(Name.CORRUPT) && !dir.isUsed(Name.STORAGE) ? Interrupted.QUARANTINE : null;
+    }
+
+    /** Completes the operation, or undoes it if it was not committed. */
+    public void finish(Interrupted operation) throws IOException {
+        switch (operation) {
+            case IMPORT -> finishImport();
+            case SETTING_ASIDE -> finishSettingAside();
+            case PUT_BACK -> finishPutBack();
+            case NEW_DATA -> eraseIncomplete();
+            case CONVERSION -> finishConversion();
+            case SNAPSHOT -> finishSnapshot();
+            case QUARANTINE -> dir.remove(Name.CORRUPT);
+        }
+    }
+
+    // ---- a staged replacement ----
+
+    /** The second rename commits. */
+    private void exchange(Name live, Path staged, Name old) throws IOException {
+        if (dir.isUsed(live)) {
+            move(dir.path(live), dir.path(old));
+        }
+        move(staged, dir.path(live));
+    }
+
+    /** Puts a restored member in its place, where there is none. */
+    public void commitMember() throws IOException {
+        dir.disk().forceDirectory(dir.path(Name.UNFINISHED));
+        move(dir.path(Name.UNFINISHED), dir.path(Name.MEMBER));
+    }
+
+    /** Puts a restored engine in its place, after {@link #setAside}. */
+    public void commitEngine(Path staged) throws IOException {
+        move(staged, dir.path(Name.STORAGE));
+    }
+
+    /** Puts the imported member in the place of etcd's, which is kept. */
+    public void commitImport() throws IOException {
+        new MarkerFiles(dir.disk(), dir.path(Name.UNFINISHED)).add(Name.IMPORTED.text());
+        try {
+            exchange(Name.MEMBER, dir.path(Name.UNFINISHED), Name.IMPORTING);
+        } finally {
+            // Also after an error: an etcd that found no member here would start empty.
+            if (dir.has(Name.IMPORTING)) {
+                finishImport();
+            }
+        }
+    }
+
+    private void finishImport() throws IOException {
+        Path target = dir.path(dir.has(Name.MEMBER) ? Name.BEFORE_IMPORT : Name.MEMBER);
+        for (int i = 2; dir.etcdCopies().contains(target); i++) {
+            target = dir.root().resolve(Name.BEFORE_IMPORT.text() + "-" + i);
+        }
+        move(dir.path(Name.IMPORTING), target);
+    }
+
+    /** Puts the verified copy in another backend in the engine's place. */
+    public void commitConversion() throws IOException {
+        exchange(Name.STORAGE, dir.path(Name.CONVERTED), Name.REPLACED);
+        finishConversion();
+    }
+
+    private void finishConversion() throws IOException {
+        if (dir.isUsed(Name.REPLACED) && (dir.isUsed(Name.CONVERTED) || !dir.isUsed(Name.STORAGE))) {
+            move(dir.path(Name.REPLACED), dir.path(Name.STORAGE));
+        }
+        delete(Name.CONVERTED);
+        delete(Name.REPLACED);
+    }
+
+    /** Puts the engine that was built from a snapshot in the engine's place. The marker commits. */
+    public void commitSnapshot(AppliedPosition position) throws IOException {
+        InstallMarker.write(dir, position);
+        exchange(Name.STORAGE, dir.path(Name.NEXT), Name.PREVIOUS);
+    }
+
+    /** The WAL begins after the snapshot. */
+    public void snapshotIsInWal() throws IOException {
+        delete(Name.PREVIOUS);
+        dir.remove(Name.INSTALL);
+    }
+
+    private void finishSnapshot() throws IOException {
+        if (dir.has(Name.INSTALL)) {
+            if (dir.isUsed(Name.NEXT)) {
+                LOG.info("resuming the installation of a snapshot");
+                exchange(Name.STORAGE, dir.path(Name.NEXT), Name.PREVIOUS);
+            }
+        } else if (dir.isUsed(Name.PREVIOUS) && dir.has(Name.REBUILD)) {
+            // Formats 2 to 4 could quarantine an engine here. Its WAL is gone.
+            move(dir.path(Name.PREVIOUS), newCopy(true).path(Name.STORAGE));
+        } else if (dir.isUsed(Name.PREVIOUS) && !dir.isUsed(Name.STORAGE)) {
+            move(dir.path(Name.PREVIOUS), dir.path(Name.STORAGE));
+        }
+        delete(Name.NEXT);
+        delete(Name.PREVIOUS);
+    }
+
+    // ---- a repair ----
+
+    /** Sets the corrupt engine aside with a copy of its WAL, which the rebuild is going to truncate. */
+    public void quarantine() throws IOException {
+        dir.add(Name.CORRUPT);
+        DataDir copy = copyWal();
+        copy.add(Name.CORRUPT);
+        // The member may vote again meanwhile, so this WAL must never rejoin its cluster.
+        for (String owner : dir.suffixes(Name.OWNER)) {
+            copy.add(Name.DIVERGED, owner.substring(owner.indexOf('-') + 1));
+        }
+        dir.add(Name.REBUILD);
+        if (dir.has(Name.INSTALL)) {
+            move(dir.path(Name.INSTALL), copy.path(Name.INSTALL));
+        }
+        move(dir.path(Name.STORAGE), copy.path(Name.STORAGE));
+        dir.remove(Name.CORRUPT);
+    }
+
+    /** Keeps a copy of the WAL until {@link #repaired}. */
+    public DataDir copyWal() throws IOException {
+        List<String> files = dir.walFiles();
+        long neededBytes = 0;
+        for (String name : files) {
+            try (DiskFile file = dir.disk().openReadOnly(dir.wal().resolve(name))) {
+                neededBytes += file.size();
+            }
+        }
+        if (dir.disk().usableBytes(dir.wal()) < neededBytes) {
+            throw new IOException("a repair keeps a copy of the WAL, which needs " + ((neededBytes >> 20) + 1)
+                    + " MiB in " + dir.wal() + ": free some space. garboard inspect " + dir.root()
+                    + " lists the kept copies");
+        }
+        DataDir copy = newCopy(true);
+        try {
+            for (String name : files) {
+                copyFile(dir.wal().resolve(name), copy.wal().resolve(name));
+            }
+            dir.disk().forceDirectory(copy.wal());
+        } catch (IOException e) {
+            // Otherwise every restart during the fault would leave one.
+            try {
+                delete(copy);
+            } catch (IOException again) {
+                e.addSuppressed(again);
+            }
+            throw e;
+        }
+        return copy;
+    }
+
+    private void copyFile(Path from, Path to) throws IOException {
+        try (DiskFile source = dir.disk().openReadOnly(from);
+                DiskFile target = dir.disk().create(to)) {
+            ByteBuffer buffer = ByteBuffer.allocate(COPY_BYTES);
+            for (long position = 0; source.read(buffer.clear(), position) > 0; position += buffer.limit()) {
+                target.write(buffer.flip(), position);
+            }
+            target.force();
+        }
+    }
+
+    /** The member's durable state has everything again that the repair had taken out of use. */
+    public void repaired() throws IOException {
+        dir.remove(Name.REBUILD);
+        for (int number : dir.numbers(Name.REPAIRS)) {
+            delete(dir.copy(number));
+            dir.remove(Name.REPAIRS, Integer.toString(number));
+        }
+        LOG.info("the repair is complete; deleted the copy of the corrupt data");
+    }
+
+    /** Goes back to a quarantined engine and its WAL. What the rebuild has fetched is kept. */
+    public void putBack(KeptCopy copy) throws IOException {
+        dir.add(Name.PUT_BACK, Integer.toString(copy.number()));
+        beginSettingAside();
+        finishPutBack();
+    }
+
+    private void finishPutBack() throws IOException {
+        if (dir.has(Name.INCOMPLETE)) {
+            moveData(dir.copy(dir.numbers(Name.PUT_BACK).get(0)), dir);
+            dir.remove(Name.INCOMPLETE);
+        }
+        dir.removeAll(Name.PUT_BACK);
+    }
+
+    // ---- all of a member's data ----
+
+    /** Makes room for new data, which is erased again at every start until {@link #started}. */
+    public void setAside() throws IOException {
+        if (dir.hasData() && !dir.has(Name.INCOMPLETE)) {
+            beginSettingAside();
+        } else {
+            dir.add(Name.INCOMPLETE);
+            eraseIncomplete();
+        }
+    }
+
+    /** The member runs on its new data. */
+    public void started() throws IOException {
+        if (dir.has(Name.INCOMPLETE)) {
+            dir.add(Name.FORMING);
+            dir.remove(Name.INCOMPLETE);
+        }
+    }
+
+    private void beginSettingAside() throws IOException {
+
+        var unused = newCopy(false);
+        dir.add(Name.SETTING_ASIDE);
+        finishSettingAside();
+    }
+
+    private void finishSettingAside() throws IOException {
+        NavigableSet<Integer> numbers = dir.copyNumbers();
+        DataDir copy = dir.copy(numbers.isEmpty() ? 1 : numbers.last());
+        createDirectories(copy);
+        // Whatever runs on this data later must not delete the copies of its repairs.
+        dir.removeAll(Name.REPAIRS);
+        moveData(dir, copy);
+        dir.add(Name.INCOMPLETE);
+        dir.remove(Name.SETTING_ASIDE);
+    }
+
+    private void moveData(DataDir from, DataDir to) throws IOException {
+        for (Name part : List.of(Name.SNAP, Name.STORAGE)) {
+            if (from.isUsed(part)) {
+                move(from.path(part), to.path(part));
+            }
+            dir.disk().createDirectories(dir.path(part));
+        }
+        for (String name : from.walFiles()) {
+            if (name.endsWith(".wal") && to.walFiles().contains(name)) {
+                throw new IOException(
+                        "both " + from.wal() + " and " + to.wal() + " have " + name + ": move one of them away");
+            }
+            dir.disk().rename(from.wal().resolve(name), to.wal().resolve(name));
+        }
+        for (Path directory : List.of(to.wal(), from.wal(), to.path(Name.MEMBER), from.path(Name.MEMBER))) {
+            dir.disk().forceDirectory(directory);
+        }
+    }
+
+    private void eraseIncomplete() throws IOException {
+        for (String name : dir.walFiles()) {
+            dir.disk().delete(dir.wal().resolve(name));
+        }
+        for (Name part : List.of(Name.SNAP, Name.STORAGE)) {
+            dir.disk().deleteTree(dir.path(part));
+            dir.disk().createDirectories(dir.path(part));
+        }
+        dir.disk().forceDirectory(dir.wal());
+        dir.disk().forceDirectory(dir.path(Name.MEMBER));
+    }
+
+    /** The place with the highest number, which holds no data. */
+    private DataDir newCopy(boolean temporary) throws IOException {
+        NavigableSet<Integer> taken = dir.copyNumbers();
+        taken.addAll(dir.numbers(Name.REPAIRS));
+        int last = taken.isEmpty() ? 1 : taken.last();
+        boolean isFree = !dir.copy(last).hasData()
+                && !dir.copy(last).isUsed(Name.SNAP)
+                && dir.copy(last).walFiles().isEmpty();
+        int number = isFree ? last : last + 1;
+        if (temporary) {
+            dir.add(Name.REPAIRS, Integer.toString(number));
+        }
+        DataDir copy = dir.copy(number);
+        createDirectories(copy);
+        copy.add(Name.LOCK);
+        return copy;
+    }
+
+    private void createDirectories(DataDir copy) throws IOException {
+        dir.disk().createDirectories(copy.path(Name.MEMBER));
+        dir.disk().createDirectories(copy.wal());
+        for (Path directory : List.of(copy.path(Name.MEMBER), copy.root(), dir.path(Name.MEMBER), dir.wal())) {
+            dir.disk().forceDirectory(directory);
+        }
+    }
+
+    // ---- renames and deletions ----
+
+    /** Deletes what is being built or downloaded, and is not in use yet. */
+    public void discard(Path staged) throws IOException {
+        if (Stream.of(Name.NEXT, Name.CONVERTED, Name.BACKUP, Name.UNFINISHED)
+                .map(dir::path)
+                .noneMatch(staged::startsWith)) {
+            throw new IllegalArgumentException(staged + " may hold data");
+        }
+        dir.disk().deleteTree(staged);
+    }
+
+    /** Fails if the target is a directory that is not empty. */
+    private void move(Path from, Path to) throws IOException {
+        dir.disk().rename(from, to);
+        dir.disk().forceDirectory(Objects.requireNonNull(to.toAbsolutePath().getParent()));
+        dir.disk().forceDirectory(Objects.requireNonNull(from.toAbsolutePath().getParent()));
+    }
+
+    private void delete(Name engine) throws IOException {
+        if (dir.has(engine)) {
+            // The process that renamed its replacement may have died before the fsync.
+            dir.disk().forceDirectory(dir.path(Name.MEMBER));
+            dir.disk().deleteTree(dir.path(engine));
+            dir.disk().forceDirectory(dir.path(Name.SNAP));
+        }
+    }
+
+    private void delete(DataDir copy) throws IOException {
+        dir.disk().deleteTree(copy.wal());
+        dir.disk().deleteTree(copy.root());
+        dir.disk().forceDirectory(dir.wal());
+        dir.disk().forceDirectory(dir.path(Name.MEMBER));
+    }
+}

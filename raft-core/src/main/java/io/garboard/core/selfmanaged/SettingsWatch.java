@@ -1,0 +1,158 @@
+package io.garboard.core.selfmanaged;
+
+import io.garboard.core.datadir.DataDir;
+import io.garboard.core.datadir.Name;
+import io.garboard.core.peer.wire.ManagedMember;
+import io.garboard.core.peer.wire.ManagedStatus;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Checks the one-time settings while a member runs. A member stops for a restore only once every member has found it possible, so
+ * a mistake in the setting stops nobody. Confined to one thread, except where noted.
+ */
+public final class SettingsWatch {
+
+    private static final Logger LOG = LoggerFactory.getLogger(SettingsWatch.class);
+    private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
+    private static final long VERIFY_RETRY_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    private final DataDir dir;
+    private final Backups backups;
+    private final LongSupplier nanoClock;
+
+    private ClusterGoal.@Nullable Restore checked;
+    private long retryNanos;
+    private volatile List<String> decisions;
+    private volatile String possibleRestoreId = "";
+    private volatile String problem = "";
+
+    SettingsWatch(DataDir dir, Backups backups, LongSupplier nanoClock) throws IOException {
+        this.dir = dir;
+        this.backups = backups;
+        this.nanoClock = nanoClock;
+        this.decisions = dir.suffixes(Name.DECIDED);
+    }
+
+    /** Makes sure that the setting never acts with these values. */
+    public static void reject(DataDir dir, ClusterGoal.Restore setting, String reason) throws IOException {
+        LOG.error("restore {} is rejected, and the member keeps its data: {}", setting.id(), reason);
+        dir.add(Name.DECIDED, setting.rejection());
+    }
+
+    /** Any thread. */
+    List<String> decisions() {
+        return decisions;
+    }
+
+    void record(String decision) throws IOException {
+        dir.add(Name.DECIDED, decision);
+        decisions = dir.suffixes(Name.DECIDED);
+    }
+
+    /** The id of the restore that this member is ready to stop for; empty if there is none. Any thread. */
+    String possibleRestoreId() {
+        return possibleRestoreId;
+    }
+
+    /** Why a setting has no effect; empty if none is held up. Any thread. */
+    String problem() {
+        return problem;
+    }
+
+    /** Returns whether a restore is pending, so that the others have to be asked. Blocks while it reads the backups. */
+    boolean check(ClusterGoal goal) throws IOException {
+        ClusterGoal.Restore restore = goal.restore();
+        if (restore == null || !restore.isPending(decisions)) {
+            checked = null;
+            possibleRestoreId = "";
+            report(ignored(goal));
+            return false;
+        }
+        if (!restore.equals(checked) || (possibleRestoreId.isEmpty() && nanoClock.getAsLong() - retryNanos >= 0)) {
+            checked = restore;
+            possibleRestoreId = "";
+            validate(restore);
+        }
+        return true;
+    }
+
+    private String ignored(ClusterGoal goal) {
+        ClusterGoal.Restore restore = goal.restore();
+        ClusterGoal.ContinueFrom continueFrom = goal.continueFrom();
+        if (restore != null && !decisions.contains(restore.decision())) {
+            return "restore " + restore.id() + " was rejected: correct it, change its id to try it again, or remove it";
+        } else if (restore != null && ClusterGoal.hasChanged(restore.decision(), restore.values(), decisions)) {
+            return "restore " + restore.id() + " was carried out with other values: change its id to restore again";
+        } else if (continueFrom != null
+                && ClusterGoal.hasChanged(continueFrom.decision(), continueFrom.values(), decisions)) {
+            return "continue-from " + continueFrom.id()
+                    + " was carried out with another member: change its id to use it again";
+        }
+        return "";
+    }
+
+    private void validate(ClusterGoal.Restore restore) throws IOException {
+        Backups.Listing listing = backups.list(restore);
+        retryNanos = nanoClock.getAsLong() + RETRY_NANOS;
+        if (listing.histories() == Backups.Histories.UNKNOWN) {
+            report("restore " + restore.id() + " waits: the backup store cannot be read: " + listing.detail());
+        } else if (listing.restoreIds().contains(restore.id())) {
+            report("restore " + restore.id() + " was carried out before, on other data: change its id, or remove it");
+        } else if (!listing.impossible().isEmpty()) {
+            reject(dir, restore, listing.impossible());
+            decisions = dir.suffixes(Name.DECIDED);
+        } else {
+            try {
+                backups.verify(restore);
+                possibleRestoreId = restore.id();
+            } catch (IOException e) {
+                retryNanos = nanoClock.getAsLong() + VERIFY_RETRY_NANOS;
+                report("restore " + restore.id() + " waits: " + e.getMessage());
+            }
+        }
+    }
+
+    /** Returns whether the member is to stop for the pending restore. */
+    boolean mustStop(ManagedStatus own, ClusterGoal goal, Survey peers) throws IOException {
+        ClusterGoal.Restore restore = goal.restore();
+        if (restore == null || !restore.isPending(decisions)) {
+            return false;
+        }
+        List<ManagedStatus> informed =
+                peers.where(peer -> peer.getDecisionsList().contains(restore.decision()));
+        if (informed.stream().anyMatch(peer -> peer.getClusterId() == own.getClusterId())) {
+            record(restore.decision());
+            return false;
+        } else if (!informed.isEmpty()) {
+            return true;
+        } else if (!peers.where(peer -> peer.getDecisionsList().contains(restore.rejection()))
+                .isEmpty()) {
+            record(restore.rejection());
+            return false;
+        } else if (possibleRestoreId.isEmpty()) {
+            return false;
+        }
+        for (ManagedMember other : goal.except(own.getName())) {
+            ManagedStatus peer = peers.of(other);
+            if (peer == null || !peer.getRestoreId().equals(restore.id())) {
+                report("restore " + restore.id() + " begins when every member has accepted it, but "
+                        + (peer == null ? peers.silence(other) : other.getName() + " has not: see its log"));
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private void report(String text) {
+        if (!text.isEmpty() && !text.equals(problem)) {
+            LOG.warn("{}", text);
+        }
+        problem = text;
+    }
+}

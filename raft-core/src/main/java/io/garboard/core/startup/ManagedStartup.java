@@ -1,0 +1,295 @@
+package io.garboard.core.startup;
+
+import io.garboard.core.cluster.ClusterMember;
+import io.garboard.core.datadir.DataDir;
+import io.garboard.core.datadir.Name;
+import io.garboard.core.datadir.Swap;
+import io.garboard.core.member.MembershipControl;
+import io.garboard.core.membership.ClusterIdentity;
+import io.garboard.core.peer.wire.ManagedMember;
+import io.garboard.core.peer.wire.ManagedStatus;
+import io.garboard.core.selfmanaged.Backups;
+import io.garboard.core.selfmanaged.ClusterGoal;
+import io.garboard.core.selfmanaged.Reconciler;
+import io.garboard.core.selfmanaged.SettingsWatch;
+import io.garboard.core.selfmanaged.Survey;
+import io.garboard.core.selfmanaged.Waiting;
+import io.garboard.core.selfmanaged.Waiting.Reason;
+import io.garboard.core.selfmanaged.WaitingLog;
+import io.garboard.core.wal.WalIdentity;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Carries out the steps of a self-managed member. The caller alternates {@link #targets} and {@link #next} until that returns a
+ * plan, starts the member, and reports {@link #started} or {@link #recovers}. Confined to one thread, except where noted.
+ */
+public final class ManagedStartup {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ManagedStartup.class);
+
+    /** A running member redials its peers every second. */
+    private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+    private static final int CALLERS_MAX = 16;
+    private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    private final Startup startup;
+    private final DataDir dir;
+    private final Supplier<ClusterGoal> goals;
+    private final Backups backups;
+    private final LongSupplier nanoClock;
+    private final WaitingLog log;
+
+    /** Never used by another process, so a member that lost its disk cannot come back under an id that has voted. */
+    private final long candidateId;
+
+    private final Map<List<String>, Long> callers = new ConcurrentHashMap<>();
+
+    /** To be recorded once the member runs. */
+    private final Set<String> decisions = new TreeSet<>();
+
+    private ClusterGoal goal;
+    private long retryNanos;
+    private String restoreFailure = "";
+    private long restoreRetryNanos;
+    private volatile long contactNanos;
+    private volatile ManagedStatus status;
+
+    /** After {@link Startup#prepare}. */
+    public ManagedStartup(
+            Startup startup,
+            Supplier<ClusterGoal> goals,
+            Backups backups,
+            RandomGenerator random,
+            LongSupplier nanoClock)
+            throws IOException {
+        this.startup = startup;
+        this.dir = startup.dir();
+        this.goals = goals;
+        this.backups = backups;
+        this.nanoClock = nanoClock;
+        this.log = new WaitingLog(nanoClock);
+        this.candidateId = random.nextLong() | 1;
+        this.goal = goals.get();
+        this.contactNanos = nanoClock.getAsLong();
+        this.retryNanos = contactNanos + RETRY_NANOS;
+        startup.follow(goal);
+        this.status = startup.policy().status(goal);
+    }
+
+    /** What this member answers. Any thread. */
+    public ManagedStatus status() {
+        return status;
+    }
+
+    /** Any thread. */
+    public @Nullable Waiting waiting() {
+        return log.current();
+    }
+
+    /**
+     * A running member has called, or the peer listener has just opened. Any thread.
+     *
+     * @param peerUrls of the caller; empty if they are unknown
+     */
+    public void contacted(List<String> peerUrls) {
+        contactNanos = nanoClock.getAsLong();
+        if (!peerUrls.isEmpty() && (callers.size() < CALLERS_MAX || callers.containsKey(peerUrls))) {
+            callers.put(peerUrls, contactNanos);
+        }
+    }
+
+    /** The peer URLs to ask for the next step. */
+    public List<List<String>> targets() {
+        goal = goals.get();
+        startup.follow(goal);
+        callers.values().removeIf(nanos -> nanoClock.getAsLong() - nanos >= 2 * QUIET_NANOS);
+        // In a rolling restart, this member's list may name nobody of the cluster that adds it.
+        return Stream.concat(
+                        goal.except(status.getName()).stream().<List<String>>map(ManagedMember::getPeerUrlsList),
+                        callers.keySet().stream())
+                .distinct()
+                .toList();
+    }
+
+    /**
+     * Null while the member has to wait. Blocks during a restore.
+     *
+     * @param survey null before the peer listener is open: an ordinary restart needs no answer from anybody
+     */
+    public Startup.@Nullable Plan next(@Nullable Survey survey) throws IOException {
+        // The cause may have been a peer that was down. With a leader, the data is being replaced instead.
+        if (survey != null
+                && nanoClock.getAsLong() - retryNanos >= 0
+                && survey.where(ManagedStatus::getLeader).isEmpty()) {
+            startup.setFinding(null);
+        }
+        try {
+            return step(survey);
+        } catch (IOException e) {
+            decisions.clear();
+            log.set(new Waiting(
+                    Reason.DISK, "the data directory cannot be used, and is tried again: " + e.getMessage()));
+            status = status.toBuilder().clearCandidateId().build();
+            return null;
+        }
+    }
+
+    private Startup.@Nullable Plan step(@Nullable Survey survey) throws IOException {
+        Peers peers =
+                survey == null ? null : new Peers(survey, candidateId, isQuiet(), () -> backups.list(goal.restore()));
+        while (true) {
+            StartPolicy policy = startup.policy();
+            ManagedStatus own = policy.status(goal);
+            Step step = policy.decide(peers);
+            if (step instanceof Step.AskPeers) {
+                status = own;
+                return null;
+            } else if (step instanceof Step.Wait wait) {
+                await(own, wait.waiting(), wait.joinable());
+                return null;
+            } else if (step instanceof Step.Start start) {
+                ClusterGoal.ContinueFrom setting = goal.continueFrom();
+                if (start.forceNewCluster() && setting != null) {
+                    decisions.addAll(List.of(setting.decision(), setting.values()));
+                }
+                return startup.plan(start, policy);
+            } else if (step instanceof Step.Join join) {
+                return join(policy, join.inviter());
+            } else if (step instanceof Step.Restore restore) {
+                return restore(policy, restore.setting());
+            } else if (step instanceof Step.Found) {
+                LOG.info("founding a new cluster: every member is empty, and there is no backup");
+                setAside(policy);
+                return new Startup.Plan(
+                        policy.backend(true),
+                        startup.rules().forFirstStart(List.of(founder(own)), List.of()),
+                        founding());
+            } else if (step instanceof Step.NoteDecision note) {
+                dir.add(Name.DECIDED, note.decision());
+            } else if (step instanceof Step.Reject reject) {
+                SettingsWatch.reject(dir, reject.setting(), reject.reason());
+            } else if (step instanceof Step.Obsolete) {
+                dir.add(Name.OBSOLETE);
+            } else {
+                startup.run(step, policy);
+                retryNanos = nanoClock.getAsLong() + RETRY_NANOS;
+            }
+        }
+    }
+
+    private boolean isQuiet() {
+        return nanoClock.getAsLong() - contactNanos >= QUIET_NANOS;
+    }
+
+    private void await(ManagedStatus own, Waiting waiting, boolean joinable) {
+        log.set(waiting);
+        status = own.toBuilder()
+                .setWaiting(waiting.text())
+                .setCandidateId(joinable ? candidateId : 0)
+                .build();
+    }
+
+    private Startup.Plan join(StartPolicy policy, ManagedStatus inviter) throws IOException {
+        if (policy.unusable() != null) {
+            LOG.warn("setting this member's data aside: {}", policy.unusable());
+        }
+        LOG.info("joining cluster {} as a learner", Long.toHexString(inviter.getClusterId()));
+        decisions.addAll(inviter.getDecisionsList());
+        setAside(policy);
+        List<ClusterMember> members = inviter.getMembersList().stream()
+                .map(member -> new ClusterMember(member.getId(), "", member.getPeerUrlsList(), List.of(), false))
+                .toList();
+        return new Startup.Plan(
+                policy.backend(true),
+                startup.rules().forFirstStart(List.of(), members),
+                new WalIdentity(inviter.getClusterId(), candidateId));
+    }
+
+    private Startup.@Nullable Plan restore(StartPolicy policy, ClusterGoal.@Nullable Restore setting)
+            throws IOException {
+        ManagedStatus own = policy.status(goal);
+        if (restoreFailure.isEmpty() || nanoClock.getAsLong() - restoreRetryNanos >= 0) {
+            if (restoreFailure.isEmpty()) {
+                await(own, new Waiting(Reason.FORMING, "restoring from the backup store"), false);
+            }
+            // A rollback of the configuration can bring an earlier setting back.
+            backups.list(goal.restore()).restoreIds().stream()
+                    .filter(id -> !id.isEmpty())
+                    .forEach(id -> decisions.add(ClusterGoal.Restore.decision(id)));
+            if (setting != null) {
+                decisions.add(setting.values());
+            }
+            try {
+                backups.restore(setting, policy.backend(true), founding(), founder(own), () -> {
+                    if (!isQuiet()) {
+                        throw new IOException("a running member called meanwhile");
+                    }
+                    setAside(policy);
+                });
+                return new Startup.Plan(policy.backend(true), startup.rules(), founding());
+            } catch (IOException e) {
+                restoreFailure = "the restore failed, and will be tried again: " + e.getMessage();
+                restoreRetryNanos = nanoClock.getAsLong() + RETRY_NANOS;
+                decisions.clear();
+            }
+        }
+        await(own, new Waiting(Reason.RESTORE, restoreFailure), setting == null);
+        return null;
+    }
+
+    /** New data has every present setting behind it. */
+    private void setAside(StartPolicy policy) throws IOException {
+        decisions.addAll(policy.state().decisions());
+        decisions.addAll(goal.pending(decisions));
+        new Swap(dir).setAside();
+        startup.setFinding(null);
+    }
+
+    private ClusterMember founder(ManagedStatus own) {
+        return new ClusterMember(candidateId, "", Survey.ownUrls(own), List.of(), false);
+    }
+
+    /** With a cluster id that no earlier founding had. */
+    private WalIdentity founding() {
+        return new WalIdentity(ClusterIdentity.clusterId(List.of(candidateId)), candidateId);
+    }
+
+    /** The member did not start. Returns whether its data is the cause, in which case the steps go on. */
+    public boolean recovers(Throwable failure) throws IOException {
+        decisions.clear();
+        retryNanos = nanoClock.getAsLong() + RETRY_NANOS;
+        boolean recovers = startup.recovers(failure);
+        if (recovers) {
+            LOG.error("cannot start on this data: {}", failure.getMessage());
+        }
+        return recovers;
+    }
+
+    /**
+     * The member runs, and is about to tell the others so.
+     *
+     * @param restart ends the process so that its supervisor starts it again
+     */
+    public Reconciler started(MembershipControl member, Consumer<String> restart) throws IOException {
+        for (String decision : decisions) {
+            dir.add(Name.DECIDED, decision);
+        }
+        new Swap(dir).started();
+        return new Reconciler(status.getName(), goals, dir, backups, member, nanoClock, restart);
+    }
+}

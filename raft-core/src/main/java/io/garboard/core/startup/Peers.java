@@ -1,0 +1,14 @@
+package io.garboard.core.startup;
+
+import io.garboard.core.selfmanaged.Backups;
+import io.garboard.core.selfmanaged.Survey;
+import java.util.function.Supplier;
+
+/**
+ * What a self-managed member has learned from outside.
+ *
+ * @param candidateId under which this process would join
+ * @param quiet whether no running member has called for a while: one that the flags do not name could
+ * @param backups asked only if the decision depends on it
+ */
+public record Peers(Survey survey, long candidateId, boolean quiet, Supplier<Backups.Listing> backups) {}

@@ -1,0 +1,215 @@
+package io.garboard.core.startup;
+
+import io.garboard.core.datadir.DataDir;
+import io.garboard.core.datadir.KeptCopy;
+import io.garboard.core.datadir.Name;
+import io.garboard.core.datadir.Swap;
+import io.garboard.core.member.bootstrap.Exclusion;
+import io.garboard.core.peer.wire.ManagedStatus;
+import io.garboard.core.selfmanaged.ClusterGoal;
+import io.garboard.core.selfmanaged.Waiting;
+import io.garboard.core.selfmanaged.Waiting.Reason;
+import io.garboard.core.wal.WalIdentity;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides the next step of every start. A pure function of its components.
+ *
+ * @param finding null unless this process has tried the data, and failed
+ */
+public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags flags) {
+
+    /** @param peers null if they have not been asked */
+    public Step decide(@Nullable Peers peers) {
+        ClusterGoal goal = flags.goal();
+
+        Step step = finishing();
+        if (step != null) {
+            return step;
+        } else if (goal == null) {
+            return unusable() != null ? refuseUnusable() : start(flags.forceNewCluster());
+        }
+        ManagedStatus own = status(goal);
+        if (own.getState() == ManagedStatus.State.STOPPED && !goal.hasPendingSetting(state.decisions())) {
+            return start(false);
+        } else if (peers == null) {
+            return new Step.AskPeers();
+        }
+        boolean mayRun = state.exclusion() == null && !isCorrupt() && !found(Finding.Kind.INCOMPLETE_ENGINE);
+        step = new ClusterPolicy(own, String.valueOf(unusable()), mayRun, goal, peers).decide();
+        return step instanceof Step.Start start ? start(start.forceNewCluster()) : step;
+    }
+
+    /** The steps that come before the member's listeners are opened; null if none is left. */
+    public @Nullable Step prepare() {
+        Step step = finishing();
+        boolean converts = flags.backendNamed()
+                && state.engine() == DirState.Engine.PRESENT
+                && finding == null
+                && flags.installed().contains(state.backend())
+                && !state.backend().equals(flags.backend())
+                && !(state.obsolete() && flags.goal() != null);
+        return step == null && converts ? new Step.Convert(state.backend(), flags.backend()) : step;
+    }
+
+    private @Nullable Step finishing() {
+        DataDir dir = state.dir();
+        Path member = dir.path(Name.MEMBER);
+        Swap.Interrupted interrupted = state.interrupted();
+        if (state.content() == DirState.Content.OVERWRITTEN_IMPORT) {
+            return refuse("another server was started during an interrupted import. The original data is in "
+                    + dir.path(Name.IMPORTING) + ": move " + member + " away, and restart");
+        } else if (state.content() == DirState.Content.BOTH) {
+            return refuse(
+                    member + " holds both etcd's and Garboard's data, as after copying one over the other: move it"
+                            + " away, and put back a copy of only one");
+        } else if (flags.goal() == null
+                && state.incomplete()
+                && (interrupted == null || interrupted == Swap.Interrupted.NEW_DATA)) {
+            return refuse("a self-managed member was replacing the data in " + dir.root()
+                    + ": start it with --self-managed again, or move that directory aside");
+        } else if (interrupted != null) {
+            return new Step.Finish(interrupted);
+        }
+        return switch (state.content()) {
+            case ETCD -> new Step.Import();
+            case WAL_ONLY ->
+                refuse(member
+                        + " has a WAL, but neither etcd's snap/db nor Garboard's storage: put back what is missing");
+            case UNFINISHED_RESTORE ->
+                refuse("a restore into " + dir.root()
+                        + " is running or was interrupted: let it finish, or run it again."
+                        + " To start with no data instead, delete " + dir.path(Name.UNFINISHED));
+            // An import that was undone halfway must not look like a new cluster.
+            case NOTHING ->
+                state.etcdCopies().isEmpty() || flags.joinsExisting()
+                        ? null
+                        : refuse(
+                                dir.root() + " has etcd's files from before an import, but no member: restore a backup,"
+                                        + " or rename "
+                                        + state.etcdCopies()
+                                                .get(state.etcdCopies().size() - 1)
+                                        + " to member and lose all writes since the import. To start empty, move those files away");
+            default -> null;
+        };
+    }
+
+    /** The cluster allows a start on this data: repairs it first. */
+    private Step start(boolean force) {
+        if (state.exclusion() == Exclusion.DIVERGED && !force) {
+            return flags.goal() == null
+                    ? new Step.Refuse(exclusionText(Exclusion.DIVERGED), true)
+                    : stop("this member has committed entries that its cluster lacks. To keep them, stop the others and"
+                            + " set continue-from: {id: NAME, member: " + flags.name()
+                            + "}; to drop them, move its data and WAL directories aside");
+        } else if (isCorrupt()) {
+            boolean hasSource = !force || (state.walFromStart() && !state.rebuilding());
+            return state.replaceable() && hasSource ? new Step.Quarantine() : new Step.Salvage(flags.dropDamagedRows());
+        } else if (found(Finding.Kind.INCOMPLETE_ENGINE)) {
+            KeptCopy copy = state.copies().stream()
+                    .filter(each -> each.temporary() && each.hasEngine() && each.hasWal())
+                    .findFirst()
+                    .orElse(null);
+            if (copy != null && force && flags.dropDamagedRows()) {
+                return new Step.PutBack(copy);
+            }
+            return stop(findingText()
+                    + (copy == null
+                            ? ""
+                            : "; or add --drop-damaged-rows to continue with the corrupt engine in "
+                                    + copy.dir().root()));
+        }
+        return new Step.Start(force);
+    }
+
+    /** Why the member cannot run on its data, with or without a repair; null if nothing says so. */
+    @Nullable
+    String unusable() {
+        DataDir dir = state.dir();
+        if (state.exclusion() == Exclusion.LOST_DATA) {
+            return exclusionText(Exclusion.LOST_DATA);
+        } else if (flags.goal() != null && state.hasWal() && state.obsolete()) {
+            return "it was removed from its cluster, or replaced by a restore";
+        } else if (found(Finding.Kind.UNUSABLE)) {
+            return findingText();
+        } else if (state.hasWal() && state.identity() == null && state.content() == DirState.Content.GARBOARD) {
+            return "WAL is corrupt: no segment in " + dir.wal()
+                    + " has a readable header. Check the disk, and remove this"
+                    + " member and add it again with an empty data directory, or restore a backup";
+        } else if (state.engine() != DirState.Engine.ABSENT
+                && !state.backend().isEmpty()
+                && !flags.installed().contains(state.backend())) {
+            return dir.root() + " was written by backend '" + state.backend()
+                    + "', which is needed to open or convert it:"
+                    + " put its plug-in in --plugin-dir. If there is no such backend, " + dir.path(Name.ENGINE)
+                    + " is corrupt: write the right one of " + new TreeSet<>(flags.installed()) + " into it";
+        } else if (flags.goal() != null && !state.hasWal() && state.engine() != DirState.Engine.ABSENT) {
+            return "there is no WAL in " + dir.wal();
+        } else if (flags.goal() != null && !state.hasWal() && !state.copies().isEmpty()) {
+            // It may be the last copy, so the member does not count as empty.
+            return "a replacement did not finish; the earlier data is in "
+                    + state.copies().get(state.copies().size() - 1).dir().root();
+        }
+        return null;
+    }
+
+    private Step refuseUnusable() {
+        return new Step.Refuse(String.valueOf(unusable()), state.exclusion() == Exclusion.LOST_DATA);
+    }
+
+    /** What a self-managed member that does not run tells the others. */
+    ManagedStatus status(ClusterGoal goal) {
+        ClusterGoal.Restore restore = goal.restore();
+        ManagedStatus.Builder own = ManagedStatus.newBuilder()
+                .setName(flags.name())
+                .setState(
+                        unusable() != null
+                                ? ManagedStatus.State.UNUSABLE
+                                : state.hasWal() ? ManagedStatus.State.STOPPED : ManagedStatus.State.EMPTY)
+                .addAllWanted(goal.members())
+                .addAllDecisions(state.decisions())
+                .setRestoreId(restore == null ? "" : restore.id());
+        WalIdentity identity = state.identity();
+        if (identity != null) {
+            own.setClusterId(identity.clusterId()).setMemberId(identity.memberId());
+        }
+        return own.build();
+    }
+
+    /** The backend to start with; {@code replacing} if the engine is about to be set aside. */
+    public String backend(boolean replacing) {
+        boolean isNew = replacing || state.engine() == DirState.Engine.ABSENT;
+        return flags.installed().contains(state.backend()) && !(isNew && flags.backendNamed())
+                ? state.backend()
+                : flags.backend();
+    }
+
+    private boolean isCorrupt() {
+        return state.engine() == DirState.Engine.CORRUPT || found(Finding.Kind.CORRUPT_ENGINE);
+    }
+
+    private boolean found(Finding.Kind kind) {
+        return finding != null && finding.kind() == kind;
+    }
+
+    String findingText() {
+        return finding == null ? "an earlier run found corruption in it" : finding.text();
+    }
+
+    private String exclusionText(Exclusion exclusion) {
+        return exclusion.describe(
+                state.dir().wal(), Objects.requireNonNull(state.identity()).memberId());
+    }
+
+    /** A self-managed member stays up, so that it can tell the others and its probes. */
+    private Step stop(String text) {
+        return flags.goal() == null ? refuse(text) : new Step.Wait(new Waiting(Reason.UNUSABLE_DATA, text), false);
+    }
+
+    private static Step refuse(String reason) {
+        return new Step.Refuse(reason, false);
+    }
+}

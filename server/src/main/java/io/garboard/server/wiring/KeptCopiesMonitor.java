@@ -1,0 +1,92 @@
+package io.garboard.server.wiring;
+
+import io.garboard.core.datadir.DataDir;
+import io.garboard.core.datadir.KeptCopy;
+import io.garboard.proxy.metrics.MetricsRegistry;
+import io.micrometer.core.instrument.Gauge;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Reports the data that was set aside, in the log and as metrics, until it is deleted. A scrape never waits for the disk. */
+public final class KeptCopiesMonitor implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(KeptCopiesMonitor.class);
+    private static final long SCAN_SECONDS = 5;
+    private static final int SCANS_PER_REMINDER = 720;
+
+    private final DataDir dir;
+    private final ScheduledExecutorService scanner = Executors.newSingleThreadScheduledExecutor(task -> {
+        Thread thread = new Thread(task, "garboard-kept-copies");
+        thread.setDaemon(true);
+        return thread;
+    });
+
+    private volatile List<KeptCopy> copies = List.of();
+    private volatile long bytes;
+    private long scans;
+
+    KeptCopiesMonitor(DataDir dir) {
+        this.dir = dir;
+        scan();
+        var unused = scanner.scheduleWithFixedDelay(this::scan, SCAN_SECONDS, SCAN_SECONDS, TimeUnit.SECONDS);
+    }
+
+    /** The size of the files in these directories. */
+    public static long sizeBytes(List<Path> directories) throws IOException {
+        long sum = 0;
+        for (Path directory : directories.stream().filter(Files::exists).toList()) {
+            try (Stream<Path> files = Files.walk(directory)) {
+                sum += files.filter(Files::isRegularFile)
+                        .mapToLong(file -> file.toFile().length())
+                        .sum();
+            } catch (UncheckedIOException e) {
+                throw e.getCause();
+            }
+        }
+        return sum;
+    }
+
+    private void scan() {
+        try {
+            boolean reminds = scans++ % SCANS_PER_REMINDER == 0;
+            List<KeptCopy> found = dir.copies();
+            found.stream()
+                    .filter(copy -> reminds || !copies.contains(copy))
+                    .forEach(copy -> LOG.warn("data was set aside: {}", copy.describe()));
+            copies = found;
+            bytes = sizeBytes(
+                    found.stream().flatMap(copy -> copy.directories().stream()).toList());
+            for (Path kept : reminds ? dir.etcdCopies() : List.<Path>of()) {
+                LOG.warn(
+                        "etcd's files are kept in {}. They are not encrypted or updated, and kubeadm upgrade copies them to"
+                                + " /etc/kubernetes/tmp: delete them once you have a backup",
+                        kept);
+            }
+        } catch (IOException e) {
+            LOG.debug("cannot list the kept copies, which may be being deleted: {}", e.toString());
+        }
+    }
+
+    void register(MetricsRegistry metrics) {
+        Gauge.builder("garboard_kept_copies", () -> copies.size())
+                .description("Copies of data that was set aside; garboard inspect and the log say where they are.")
+                .register(metrics.meters());
+        Gauge.builder("garboard_kept_copies_bytes", () -> bytes)
+                .description("The size of the copies of data that was set aside.")
+                .register(metrics.meters());
+    }
+
+    @Override
+    public void close() {
+        scanner.shutdown();
+    }
+}

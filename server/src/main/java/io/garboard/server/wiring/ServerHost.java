@@ -1,0 +1,152 @@
+package io.garboard.server.wiring;
+
+import io.garboard.core.datadir.DataDir;
+import io.garboard.core.datadir.Engines;
+import io.garboard.core.startup.EngineConversion;
+import io.garboard.core.startup.StartFlags;
+import io.garboard.core.startup.Startup;
+import io.garboard.core.wal.FileDisk;
+import io.garboard.proxy.StartTimeoutExtension;
+import io.garboard.proxy.StartupProbes;
+import io.garboard.proxy.WarmUp;
+import io.garboard.server.config.ConfigException;
+import io.garboard.server.config.SelfManagedFlags;
+import io.garboard.server.config.ServerConfig;
+import io.garboard.server.launch.DataDirectory;
+import io.garboard.server.launch.ServerAssembly;
+import io.garboard.server.launch.StartException;
+import io.garboard.server.logging.ErrorText;
+import io.garboard.server.plugin.BackendCatalog;
+import io.garboard.spi.storage.StateMachineStorageProvider;
+import io.garboard.spi.storage.StorageConfig;
+import io.garboard.spi.storage.StorageException;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.nio.file.FileSystemException;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Gives {@link Startup} the server's flags, backends and files. Confined to the starting thread. */
+final class ServerHost implements Startup.Host {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ServerHost.class);
+
+    private final ServerConfig config;
+    private final WarmUp warmUp;
+    private final BackendCatalog catalog;
+    private final DataDir dir;
+    private final Startup startup;
+    private @Nullable DataDirectory data;
+
+    ServerHost(ServerConfig config, WarmUp warmUp) throws ConfigException {
+        this.config = config;
+        this.warmUp = warmUp;
+        this.catalog = BackendCatalog.load(config.pluginDir());
+        this.dir = DataDirectory.at(config.dataDir(), config.walDir());
+        SelfManagedFlags managed = config.selfManaged();
+        StartFlags flags = new StartFlags(
+                config.core().name(),
+                catalog.find(config.backend()).name(),
+                config.backendNamed(),
+                catalog.names(),
+                config.initialCluster().existing(),
+                config.core().cluster().forceNew(),
+                config.core().dropsDamagedRows(),
+                managed == null ? null : managed.first());
+        this.startup = new Startup(dir, flags, config.core().cluster(), this);
+    }
+
+    Startup startup() {
+        return startup;
+    }
+
+    StateMachineStorageProvider backend(String name) {
+        return catalog.get(name);
+    }
+
+    ServerAssembly.Prepared prepare() throws StartException {
+        try {
+            String backend = startup.prepare();
+            return new ServerAssembly.Prepared(Objects.requireNonNull(data), backend(backend));
+        } catch (IOException e) {
+            if (data != null) {
+                data.close();
+            }
+            String text = ErrorText.of(e);
+            throw new StartException(
+                    e instanceof FileSystemException ? "cannot use data directory " + dir.root() + ": " + text : text,
+                    e);
+        }
+    }
+
+    @Override
+    public void lock() throws IOException {
+        data = DataDirectory.open(dir);
+    }
+
+    @Override
+    public Engines engines(String backend) {
+        return Engines.verified(
+                dir.disk(), directory -> backend(backend).open(config.core().storage(directory)));
+    }
+
+    /** With default options: those configured are for another backend. */
+    static Engines withDefaults(ServerConfig config, StateMachineStorageProvider backend) {
+        return Engines.verified(new FileDisk(), directory -> {
+            StorageConfig own = config.core().storage(directory);
+            return backend.open(new StorageConfig(directory, own.tables(), own.capacityBytes(), Map.of()));
+        });
+    }
+
+    @Override
+    public void importEtcd() throws IOException {
+        EtcdImport etcd = new EtcdImport(config, dir);
+        etcd.check();
+        change("importing etcd's data", () -> etcd.run(engines(config.backend())));
+    }
+
+    @Override
+    public void convert(DataDir converted, String from, String to) throws IOException {
+        change("converting the backend", () -> {
+            LOG.info("converting the backend from {} to {}", from, to);
+            long began = System.nanoTime();
+            try {
+                EngineConversion.run(converted, withDefaults(config, backend(from)), engines(to));
+            } catch (IOException | StorageException e) {
+                String text = "cannot convert the backend from " + from + " to " + to + ": " + e.getMessage();
+                LOG.warn("{}", text);
+                throw new IOException(
+                        text + ". No data is lost: fix this and restart, or go on with --backend " + from, e);
+            }
+            LOG.info(
+                    "converted the backend to {} in {} ms",
+                    to,
+                    TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began));
+        });
+    }
+
+    private interface Change {
+        void run() throws IOException;
+    }
+
+    /** Checks the configuration first, and keeps the kubelet and systemd waiting meanwhile. */
+    @SuppressWarnings("try") // the resources are only held
+    private void change(String activity, Change change) throws IOException {
+        try {
+            warmUp.await();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("interrupted before " + activity);
+        }
+        try (StartTimeoutExtension systemd = new StartTimeoutExtension(System.getenv("NOTIFY_SOCKET"))) {
+            Preflight.check(config);
+            try (StartupProbes probes = new StartupProbes(config.proxy().api(), activity)) {
+                change.run();
+            }
+        }
+    }
+}

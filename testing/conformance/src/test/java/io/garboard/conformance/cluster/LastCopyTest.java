@@ -1,0 +1,192 @@
+package io.garboard.conformance.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.garboard.conformance.harness.Await;
+import io.garboard.conformance.harness.ClusterProcesses;
+import io.garboard.conformance.harness.Prometheus;
+import io.garboard.conformance.harness.ServerKind;
+import io.garboard.conformance.harness.ServerMetrics;
+import io.garboard.conformance.harness.ServerProcess;
+import io.garboard.conformance.harness.Tool;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Neither a repair nor an operator's mistake deletes data, or stops a healthy member. */
+@Tag("conformance")
+class LastCopyTest extends SelfManagedMembers {
+
+    private static final int RESTART = 75;
+
+    @Test
+    void aRestoreIsCheckedFirstAndKeepsWhatItDiscards() throws Exception {
+        useBackups();
+        prepare(ServerKind.firstUnderTest());
+        ServerProcess member = members.get(0);
+        configure("");
+        start(member);
+        member.awaitReady();
+        ctl(member, "put k1 v");
+        ctl(member, "put k2 v");
+        awaitBackup();
+
+        try (Prometheus prometheus = Prometheus.watching(directory, List.of(metrics.get(member)))) {
+            configure("restore: {id: a, to: '1999-01-01T00:00:00Z'}");
+            awaitLog(member, "no matching backup");
+            configure("restore: {id: a, to: '2999-01-01T00:00:00Z'}");
+            awaitLog(member, "before 2999-01-01T00:00:00Z");
+            configure("restore: {id: a, to: }");
+            awaitLog(member, "is empty: give a value");
+            prometheus.awaitAlert("GarboardSettingIgnored");
+            assertThat(keys(member)).containsExactly("k1", "k2");
+
+            configure("restore: {id: a, to-revision: 2}");
+            assertThat(member.awaitEnd()).isEqualTo(RESTART);
+            start(member);
+            member.awaitReady();
+            assertThat(keys(member)).containsExactly("k1");
+            configure("restore: {id: a, to-revision: 3}");
+            awaitLog(member, "was carried out with other values");
+            prometheus.awaitAlert("GarboardDataSetAside");
+        }
+
+        Path copy = member.dataDirectory().resolve("member/set-aside");
+        Path walCopy = wal(member).resolve("set-aside");
+        assertThat(member.log()).contains(copy + " and " + walCopy + " is kept until you delete it");
+        JsonNode state = new ObjectMapper()
+                .readTree(Tool.GARBOARD.output(
+                        "inspect",
+                        member.dataDirectory().toString(),
+                        "--wal-dir=" + wal(member),
+                        "--self-managed",
+                        "-w",
+                        "json"));
+        assertThat(state.at("/nextStart/step").asText()).isEqualTo("Start");
+        assertThat(state.at("/keptCopies/0/directories/0").asText()).isEqualTo(copy.toString());
+        assertThat(state.at("/keptCopies/0/sizeBytes").asLong()).isPositive();
+
+        try (ServerProcess reader = ServerProcess.prepare(ServerKind.firstUnderTest())) {
+            Files.move(copy, reader.dataDirectory(), StandardCopyOption.REPLACE_EXISTING);
+            reader.startWithoutWaiting(
+                    "--force-new-cluster",
+                    "--drop-damaged-rows",
+                    "--wal-dir=" + Files.move(walCopy, directory.resolve("wal-copy")));
+            reader.awaitReady();
+            assertThat(keys(reader)).containsExactly("k1", "k2");
+        }
+        Await.until(PATIENCE, this::logs, () -> new ServerMetrics(member).value("garboard_kept_copies") == 0);
+    }
+
+    @Test
+    void aVolumeThatReturnsAfterARestoreIsNotServed() throws Exception {
+        Path store = useBackups();
+        prepare(ServerKind.firstUnderTest());
+        ServerProcess member = members.get(0);
+        start(member);
+        member.awaitReady();
+        ctl(member, "put k1 v");
+        awaitBackup();
+
+        swapVolume(member, "own", "empty");
+        member.awaitReady();
+        ctl(member, "put k2 v");
+        awaitBackup();
+        swapVolume(member, "restored", "own");
+        awaitReadyz(member, "a restore has replaced this data");
+
+        swapVolume(member, "own", "restored");
+        member.awaitReady();
+        assertThat(keys(member)).containsExactly("k1", "k2");
+        member.stop();
+        Files.move(store, directory.resolve("unmounted"));
+        start(member);
+        member.awaitReady();
+        assertThat(keys(member)).containsExactly("k1", "k2");
+    }
+
+    private void swapVolume(ServerProcess member, String present, String next) throws IOException {
+        member.stop();
+        for (Path mount : List.of(member.dataDirectory(), wal(member))) {
+            Files.move(mount, mount.resolveSibling(mount.getFileName() + "." + present));
+            Path other = mount.resolveSibling(mount.getFileName() + "." + next);
+            if (Files.exists(other)) {
+                Files.move(other, mount);
+            }
+        }
+        start(member);
+    }
+
+    @Test
+    void anEmptyClusterDoesNotRestoreAStoreThatIsInUse() throws Exception {
+        useBackups();
+        prepare(ServerKind.firstUnderTest());
+        ServerProcess staging = members.get(0);
+        // Slow changes make the history look alive for two minutes, whatever the speed of this machine.
+        Path slow = Files.writeString(
+                directory.resolve("slow.yaml"),
+                Files.readString(directory.resolve("backup.yaml")).replace("1s", "1m"));
+        try (ClusterProcesses production = ClusterProcesses.launch(ServerKind.firstUnderTest(), 1, flags.get(0));
+                Prometheus prometheus = Prometheus.watching(directory, production.members())) {
+            production.etcdctl().insist("put", "k1", "v");
+            production.awaitBackup();
+            flags.set(0, "--backup-config=" + slow);
+            start(staging);
+
+            awaitReadyz(staging, "If another cluster uses it");
+
+            staging.kill();
+            flags.add("--restore-id=clone");
+            start(staging);
+            prometheus.awaitAlert("GarboardBackupStoreShared");
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void aClusterSurvivesALostEngineMarkerAndPeerUrlsThatNobodyReaches() throws Exception {
+        usePeerTls();
+        prepare(ServerKind.GARBOARD_LMDB, ServerKind.GARBOARD_SQLITE, ServerKind.GARBOARD_LMDB);
+        for (ServerProcess member : members) {
+            start(member);
+        }
+        awaitVoters(3);
+        ctl(members.get(0), "put k1 v");
+
+        for (ServerProcess member : members.subList(0, 2)) {
+            member.stop();
+            Path marker = member.dataDirectory().resolve("member/storage/ENGINE");
+            if (member.kind() == ServerKind.GARBOARD_LMDB) {
+                Files.writeString(marker, "lmdc\n");
+            } else {
+                Files.delete(marker);
+            }
+            start(member);
+            awaitVoters(3);
+            assertThat(keys(member)).containsExactly("k1");
+        }
+
+        // As an earlier release could commit them.
+        for (String line : ctl(members.get(0), "member list").out().lines().toList()) {
+            ctl(
+                    members.get(0),
+                    "member update " + line.substring(0, line.indexOf(',')) + " --peer-urls=https://127.0.0.1:"
+                            + ServerProcess.somePort());
+        }
+        members.forEach(ServerProcess::kill);
+        for (ServerProcess member : members) {
+            start(member);
+        }
+        awaitVoters(3);
+        Await.until(PATIENCE, this::logs, () -> {
+            String list = ctl(members.get(0), "member list").out();
+            return members.stream().map(this::peerUrl).allMatch(list::contains);
+        });
+    }
+}
