@@ -38,20 +38,15 @@ public record RestoreRecord(long revision, String id) {
     }
 
     /** The restore that has replaced the member's data and served clients since; empty if none has. */
-    public static Optional<RestoreRecord> superseding(BackupStore store, SavedMember member)
+    public static Optional<RestoreRecord> superseding(BackupStore store, SavedMember member, long revision)
             throws IOException, InterruptedException {
         List<RestoreRecord> records = read(store);
         if (records.isEmpty()) {
             return Optional.empty();
         }
-        long revision;
-        List<BackupTimeline> timelines;
-        try (MemberState state = MemberState.after(member.service(), Long.MAX_VALUE - 1)) {
-            revision = state.revision();
-            timelines = state.info().lineage().getTimelinesList().stream()
-                    .filter(timeline -> !timeline.getRestored() && timeline.getIndex() > 0)
-                    .toList();
-        }
+        List<BackupTimeline> timelines = member.lineage().getTimelinesList().stream()
+                .filter(timeline -> !timeline.getRestored() && timeline.getIndex() > 0)
+                .toList();
         Catalog catalog = Catalog.read(store);
         // Data that an operator has restored, or that is still being backed up, is nobody's past.
         boolean isCurrent = timelines.isEmpty()

@@ -1,9 +1,11 @@
 package io.garboard.core.datadir;
 
 import io.garboard.core.wal.Disk;
+import io.garboard.core.wal.DiskFile;
 import io.garboard.core.wal.MarkerFiles;
 import io.garboard.core.wal.WriteAheadLog;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -85,9 +87,25 @@ public record DataDir(Disk disk, Path root, Path wal) {
         return WriteAheadLog.exists(disk, wal);
     }
 
-    /** The WAL's segments and marker files. */
+    /** The WAL's segments and marker files. A {@code --wal-dir} may hold other files too, also of similar names. */
     public List<String> walFiles() throws IOException {
-        return disk.list(wal).stream().filter(Name::isOfWal).sorted().toList();
+        List<String> files = new ArrayList<>();
+        for (String name : new TreeSet<>(disk.list(wal))) {
+            if (name.endsWith(".wal")
+                    || name.equals(Name.WAL_LOCK.text())
+                    || (Name.isWalMarker(name) && isEmpty(wal.resolve(name)))) {
+                files.add(name);
+            }
+        }
+        return files;
+    }
+
+    private boolean isEmpty(Path path) throws IOException {
+        try (DiskFile file = disk.openReadOnly(path)) {
+            return file.size() == 0;
+        } catch (NoSuchFileException e) {
+            return false;
+        }
     }
 
     /** Whether there is a WAL or an engine, usable or not. */

@@ -72,11 +72,9 @@ public enum Name {
         return text;
     }
 
-    /** Whether a file in a WAL directory is Garboard's. A {@code --wal-dir} may hold other files too. */
-    static boolean isOfWal(String file) {
-        return file.endsWith(".wal")
-                || Stream.of(values())
-                        .anyMatch(name -> name.parent == WAL
-                                && (name.text.endsWith("-") ? file.startsWith(name.text) : file.equals(name.text)));
+    static boolean isWalMarker(String file) {
+        return Stream.of(values())
+                .anyMatch(name -> name.parent == WAL
+                        && (name.text.endsWith("-") ? file.startsWith(name.text) : file.equals(name.text)));
     }
 }

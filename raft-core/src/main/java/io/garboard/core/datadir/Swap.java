@@ -28,6 +28,9 @@ public record Swap(DataDir dir) {
     private static final Logger LOG = LoggerFactory.getLogger(Swap.class);
     private static final int COPY_BYTES = 1 << 16;
 
+    /** A copy must leave room for the next WAL segment. */
+    private static final long SPARE_BYTES = 64L << 20;
+
     /** An operation that a crash has interrupted. */
     public enum Interrupted {
         IMPORT,
@@ -44,10 +47,10 @@ public record Swap(DataDir dir) {
     public @Nullable Interrupted interrupted() throws IOException {
         if (dir.has(Name.IMPORTING)) {
             return Interrupted.IMPORT;
-        } else if (dir.has(Name.SETTING_ASIDE)) {
-            return Interrupted.SETTING_ASIDE;
         } else if (!dir.numbers(Name.PUT_BACK).isEmpty()) {
             return Interrupted.PUT_BACK;
+        } else if (dir.has(Name.SETTING_ASIDE)) {
+            return Interrupted.SETTING_ASIDE;
         } else if (dir.has(Name.INCOMPLETE)
                 && (dir.hasData() || dir.isUsed(Name.SNAP) || !dir.walFiles().isEmpty())) {
             return Interrupted.NEW_DATA;
@@ -68,7 +71,7 @@ public record Swap(DataDir dir) {
             case NEW_DATA -> eraseIncomplete();
             case CONVERSION -> finishConversion();
             case SNAPSHOT -> finishSnapshot();
-            case QUARANTINE -> dir.remove(Name.CORRUPT);
+            case QUARANTINE -> finishQuarantine();
         }
     }
 
@@ -147,7 +150,7 @@ public record Swap(DataDir dir) {
                 exchange(Name.STORAGE, dir.path(Name.NEXT), Name.PREVIOUS);
             }
         } else if (dir.isUsed(Name.PREVIOUS) && dir.has(Name.REBUILD)) {
-            // Formats 2 to 4 could quarantine an engine here. Its WAL is gone.
+            // Earlier releases quarantine an engine here, without its WAL.
             move(dir.path(Name.PREVIOUS), newCopy(true).path(Name.STORAGE));
         } else if (dir.isUsed(Name.PREVIOUS) && !dir.isUsed(Name.STORAGE)) {
             move(dir.path(Name.PREVIOUS), dir.path(Name.STORAGE));
@@ -161,24 +164,40 @@ public record Swap(DataDir dir) {
     /** Sets the corrupt engine aside with a copy of its WAL, which the rebuild is going to truncate. */
     public void quarantine() throws IOException {
         dir.add(Name.CORRUPT);
-        DataDir copy = copyWal();
-        copy.add(Name.CORRUPT);
-        // The member may vote again meanwhile, so this WAL must never rejoin its cluster.
-        for (String owner : dir.suffixes(Name.OWNER)) {
-            copy.add(Name.DIVERGED, owner.substring(owner.indexOf('-') + 1));
+        DataDir copy = copyWal(true);
+        try {
+            copy.add(Name.CORRUPT);
+            // The member may vote again meanwhile, so this WAL must never rejoin its cluster.
+            for (String owner : dir.suffixes(Name.OWNER)) {
+                copy.add(Name.DIVERGED, owner.substring(owner.indexOf('-') + 1));
+            }
+            if (dir.has(Name.INSTALL)) {
+                copyFile(dir.path(Name.INSTALL), copy.path(Name.INSTALL));
+            }
+            dir.add(Name.REBUILD);
+            move(dir.path(Name.STORAGE), copy.path(Name.STORAGE));
+        } catch (IOException e) {
+            throw abandon(copy, e);
         }
-        dir.add(Name.REBUILD);
-        if (dir.has(Name.INSTALL)) {
-            move(dir.path(Name.INSTALL), copy.path(Name.INSTALL));
-        }
-        move(dir.path(Name.STORAGE), copy.path(Name.STORAGE));
+        finishQuarantine();
+    }
+
+    private void finishQuarantine() throws IOException {
+        dir.remove(Name.INSTALL);
         dir.remove(Name.CORRUPT);
     }
 
-    /** Keeps a copy of the WAL until {@link #repaired}. */
-    public DataDir copyWal() throws IOException {
-        List<String> files = dir.walFiles();
-        long neededBytes = 0;
+    /**
+     * Keeps a copy of the WAL.
+     *
+     * @param temporary whether {@link #repaired} deletes it
+     */
+    public DataDir copyWal(boolean temporary) throws IOException {
+        // Closing a descriptor of the lock file would release the lock.
+        List<String> files = dir.walFiles().stream()
+                .filter(name -> !name.equals(Name.WAL_LOCK.text()))
+                .toList();
+        long neededBytes = SPARE_BYTES;
         for (String name : files) {
             try (DiskFile file = dir.disk().openReadOnly(dir.wal().resolve(name))) {
                 neededBytes += file.size();
@@ -189,22 +208,28 @@ public record Swap(DataDir dir) {
                     + " MiB in " + dir.wal() + ": free some space. garboard inspect " + dir.root()
                     + " lists the kept copies");
         }
-        DataDir copy = newCopy(true);
+        DataDir copy = newCopy(temporary);
         try {
             for (String name : files) {
                 copyFile(dir.wal().resolve(name), copy.wal().resolve(name));
             }
             dir.disk().forceDirectory(copy.wal());
         } catch (IOException e) {
-            // Otherwise every restart during the fault would leave one.
-            try {
-                delete(copy);
-            } catch (IOException again) {
-                e.addSuppressed(again);
-            }
-            throw e;
+            throw abandon(copy, e);
         }
         return copy;
+    }
+
+    /** Deletes a copy of the WAL whose original is intact. Otherwise every attempt during a fault would leave one. */
+    private IOException abandon(DataDir copy, IOException failure) {
+        try {
+            if (!copy.isUsed(Name.STORAGE)) {
+                delete(copy);
+            }
+        } catch (IOException e) {
+            failure.addSuppressed(e);
+        }
+        return failure;
     }
 
     private void copyFile(Path from, Path to) throws IOException {
@@ -236,6 +261,9 @@ public record Swap(DataDir dir) {
     }
 
     private void finishPutBack() throws IOException {
+        if (dir.has(Name.SETTING_ASIDE)) {
+            finishSettingAside();
+        }
         if (dir.has(Name.INCOMPLETE)) {
             moveData(dir.copy(dir.numbers(Name.PUT_BACK).get(0)), dir);
             dir.remove(Name.INCOMPLETE);
@@ -323,6 +351,8 @@ public record Swap(DataDir dir) {
         int number = isFree ? last : last + 1;
         if (temporary) {
             dir.add(Name.REPAIRS, Integer.toString(number));
+        } else {
+            dir.remove(Name.REPAIRS, Integer.toString(number));
         }
         DataDir copy = dir.copy(number);
         createDirectories(copy);

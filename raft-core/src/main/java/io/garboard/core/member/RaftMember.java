@@ -219,6 +219,8 @@ public final class RaftMember implements Member, AutoCloseable {
         try {
             if (config.cluster().forceNew()) {
                 LogBootstrap.removeOtherMembers(config, environment, machine);
+                engines.forced();
+                Exclusion.DIVERGED.clear(markers, self);
             }
             node = environment
                     .nodes()

@@ -97,7 +97,7 @@ public final class EngineInstaller {
 
     /** Keeps a copy of the WAL, which is about to lose entries, until the other members have supplied them. */
     void keepWal() throws IOException {
-        var unused = swap.copyWal();
+        var unused = swap.copyWal(true);
         repairing = true;
     }
 

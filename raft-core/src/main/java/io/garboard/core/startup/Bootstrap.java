@@ -61,6 +61,8 @@ public final class Bootstrap {
     }
 
     /**
+     * Runs before each start.
+     *
      * @param known the identity in the WAL; null if there is no WAL
      * @param rules the settings, without founders or remotes
      * @throws Exclusion.ExcludedException if an earlier run has excluded the member

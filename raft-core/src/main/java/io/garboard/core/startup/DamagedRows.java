@@ -6,6 +6,7 @@ import com.google.protobuf.TextFormat;
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.Engines;
 import io.garboard.core.datadir.Name;
+import io.garboard.core.datadir.Swap;
 import io.garboard.core.row.Revision;
 import io.garboard.core.storage.ChecksummedStorage;
 import io.garboard.core.storage.ChecksummedStorage.DamagedRow;
@@ -13,6 +14,7 @@ import io.garboard.core.storage.LocalRows;
 import io.garboard.core.storage.Tables;
 import io.garboard.core.storage.VerifiedStorage;
 import io.garboard.core.wal.UnusableDataException;
+import io.garboard.core.wal.WalIdentity;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.spi.storage.StateMachineStorage;
 import io.garboard.spi.storage.StorageException;
@@ -38,8 +40,9 @@ final class DamagedRows {
      * @param finding why the engine is known to be corrupt
      * @throws UnusableDataException that names them, unless they may be dropped
      */
-    static void drop(DataDir dir, Engines engines, boolean allowed, String finding)
+    static void drop(DirState state, Engines engines, boolean allowed, String finding)
             throws IOException, StorageException {
+        DataDir dir = state.dir();
         try (StateMachineStorage engine = engines.open(dir.path(Name.STORAGE))) {
             List<DamagedRow> rows = engine instanceof VerifiedStorage verified ? verified.damagedRows() : List.of();
             String text = rows.isEmpty() ? "the storage engine may lack rows: " + finding : describe(rows);
@@ -47,6 +50,15 @@ final class DamagedRows {
                 throw new UnusableDataException(text
                         + ". Check the disk, and restore a backup; or start once with --drop-damaged-rows to"
                         + " continue without them: an older value of the same key may reappear");
+            }
+            // It may still have the writes of these rows.
+            if (state.hasWal()) {
+                var unused = new Swap(dir).copyWal(false);
+            }
+            WalIdentity identity = state.identity();
+            if (state.replaceable() && identity != null) {
+                // Until the new cluster is forced, this engine must not rejoin the old one.
+                dir.add(Name.DIVERGED, Long.toHexString(identity.memberId()));
             }
             LOG.error("{}: dropped because --drop-damaged-rows is set", text);
             LocalRows.delete(engine);

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * @param replaceable whether another voter has the data too
  * @param rebuilding whether the engine replaces a quarantined one, and may lack data
  * @param identity null without a WAL, or if nothing in it is readable
- * @param walFromStart whether the WAL still begins with the first entry
+ * @param walFromStart whether the WAL still begins with the first entry, and no snapshot is ahead of it
  * @param obsolete whether the member was removed, or its cluster replaced
  * @param decisions the one-time settings that this data has behind it
  */
@@ -97,7 +97,7 @@ public record DirState(
                 dir.has(Name.REBUILD),
                 dir.hasWal(),
                 identity,
-                WriteAheadLog.hasSegmentUpTo(dir.disk(), dir.wal(), 1),
+                WriteAheadLog.hasSegmentUpTo(dir.disk(), dir.wal(), 1) && !dir.has(Name.INSTALL),
                 identity == null ? null : Exclusion.of(new MarkerFiles(dir.disk(), dir.wal()), identity.memberId()),
                 dir.has(Name.OBSOLETE),
                 dir.suffixes(Name.DECIDED),

@@ -20,6 +20,7 @@ import io.garboard.core.wal.WalIdentity;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
@@ -169,7 +170,7 @@ public final class ManagedStartup {
                 }
                 return startup.plan(start, policy);
             } else if (step instanceof Step.Join join) {
-                return join(policy, join.inviter());
+                return join(policy, join.inviter(), Objects.requireNonNull(survey));
             } else if (step instanceof Step.Restore restore) {
                 return restore(policy, restore.setting());
             } else if (step instanceof Step.Found) {
@@ -204,12 +205,19 @@ public final class ManagedStartup {
                 .build();
     }
 
-    private Startup.Plan join(StartPolicy policy, ManagedStatus inviter) throws IOException {
+    private Startup.Plan join(StartPolicy policy, ManagedStatus inviter, Survey survey) throws IOException {
         if (policy.unusable() != null) {
             LOG.warn("setting this member's data aside: {}", policy.unusable());
         }
         LOG.info("joining cluster {} as a learner", Long.toHexString(inviter.getClusterId()));
         decisions.addAll(inviter.getDecisionsList());
+        ClusterGoal.Restore restore = goal.restore();
+        // Otherwise it would count as carried out.
+        if (restore != null
+                && !survey.where(peer -> peer.getDecisionsList().contains(restore.rejection()))
+                        .isEmpty()) {
+            decisions.add(restore.rejection());
+        }
         setAside(policy);
         List<ClusterMember> members = inviter.getMembersList().stream()
                 .map(member -> new ClusterMember(member.getId(), "", member.getPeerUrlsList(), List.of(), false))

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags flags) {
 
-    /** @param peers null if they have not been asked */
+    /** The next step once {@link #prepare} has none. {@code peers} is null if they have not been asked. */
     public Step decide(@Nullable Peers peers) {
         ClusterGoal goal = flags.goal();
 
@@ -66,9 +66,7 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
             return refuse(
                     member + " holds both etcd's and Garboard's data, as after copying one over the other: move it"
                             + " away, and put back a copy of only one");
-        } else if (flags.goal() == null
-                && state.incomplete()
-                && (interrupted == null || interrupted == Swap.Interrupted.NEW_DATA)) {
+        } else if (flags.goal() == null && state.incomplete() && interrupted != Swap.Interrupted.PUT_BACK) {
             return refuse("a self-managed member was replacing the data in " + dir.root()
                     + ": start it with --self-managed again, or move that directory aside");
         } else if (interrupted != null) {
@@ -108,12 +106,12 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
         } else if (isCorrupt()) {
             boolean hasSource = !force || (state.walFromStart() && !state.rebuilding());
             return state.replaceable() && hasSource ? new Step.Quarantine() : new Step.Salvage(flags.dropDamagedRows());
-        } else if (found(Finding.Kind.INCOMPLETE_ENGINE)) {
+        } else if (force && found(Finding.Kind.INCOMPLETE_ENGINE)) {
             KeptCopy copy = state.copies().stream()
                     .filter(each -> each.temporary() && each.hasEngine() && each.hasWal())
                     .findFirst()
                     .orElse(null);
-            if (copy != null && force && flags.dropDamagedRows()) {
+            if (copy != null && flags.dropDamagedRows()) {
                 return new Step.PutBack(copy);
             }
             return stop(findingText()

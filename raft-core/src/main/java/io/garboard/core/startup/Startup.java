@@ -2,13 +2,11 @@ package io.garboard.core.startup;
 
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.Engines;
-import io.garboard.core.datadir.Name;
 import io.garboard.core.datadir.Swap;
 import io.garboard.core.member.bootstrap.Exclusion;
 import io.garboard.core.member.bootstrap.MemberStorage;
 import io.garboard.core.member.state.ClusterSettings;
 import io.garboard.core.selfmanaged.ClusterGoal;
-import io.garboard.core.wal.MarkerFiles;
 import io.garboard.core.wal.WalIdentity;
 import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
@@ -123,16 +121,10 @@ public final class Startup {
         return new StartPolicy(DirState.inspect(dir), finding, flags);
     }
 
-    Plan plan(Step.Start start, StartPolicy policy) throws IOException {
+    Plan plan(Step.Start start, StartPolicy policy) {
         WalIdentity identity = policy.state().identity();
         forced = start.forceNewCluster() && identity != null;
-        if (identity != null && forced) {
-            Exclusion.DIVERGED.clear(new MarkerFiles(dir.disk(), dir.wal()), identity.memberId());
-            if (!policy.state().rebuilding()) {
-                // No other member is going to supply what a repair of the WAL has dropped.
-                dir.removeAll(Name.REPAIRS);
-            }
-        }
+
         return new Plan(policy.backend(false), forced ? rules.forcedNew() : rules, identity);
     }
 
@@ -159,7 +151,8 @@ public final class Startup {
             if (step instanceof Step.Convert convert) {
                 host.convert(dir, convert.from(), convert.to());
             } else if (step instanceof Step.Salvage salvage) {
-                DamagedRows.drop(dir, host.engines(policy.backend(false)), salvage.drop(), policy.findingText());
+                DamagedRows.drop(
+                        policy.state(), host.engines(policy.backend(false)), salvage.drop(), policy.findingText());
             } else if (step instanceof Step.PutBack back) {
                 LOG.warn(
                         "no other member can supply the data: going back to the corrupt engine in {}",

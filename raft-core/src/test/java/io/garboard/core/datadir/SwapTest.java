@@ -97,6 +97,7 @@ class SwapTest {
             begin("run" + changes, ownWal);
             fill("first");
             write(dir.wal().resolve("notes"), "");
+            write(dir.wal().resolve("id-card"), "somebody else's");
             swap.setAside();
             fill("second");
             swap.started();
@@ -109,6 +110,7 @@ class SwapTest {
             assertThat(kept()).containsExactly("first first", "second second");
             assertThat(contentOf(dir)).isEqualTo("- -");
             assertThat(dir.wal().resolve("notes")).exists();
+            assertThat(dir.wal().resolve("id-card")).exists();
             if (!died) {
                 return;
             }

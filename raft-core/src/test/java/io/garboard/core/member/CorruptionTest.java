@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import com.google.protobuf.ByteString;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.member.bootstrap.Exclusion;
+import io.garboard.core.member.state.ClusterSettings;
 import io.garboard.core.raft.Message;
 import io.garboard.core.storage.Tables;
 import io.garboard.core.wal.FileDisk;
@@ -195,6 +196,14 @@ class CorruptionTest {
                     "the exclusion is recorded",
                     () -> catchThrowable(() -> Exclusion.check(wal, diverged.id))
                             instanceof Exclusion.ExcludedException);
+
+            cluster.members.forEach(TestMember::stop);
+            diverged.start(
+                    cluster.links.network(diverged.id),
+                    ClusterSettings.join(List.of()).forcedNew());
+            assertThat(Exclusion.of(wal, diverged.id))
+                    .as("after --force-new-cluster")
+                    .isNull();
         }
     }
 }

@@ -109,7 +109,7 @@ final class TestMember {
         running = RaftMember.start(
                 config,
                 environment,
-                TestHost.open(dir(), engines.on(environment.disk())),
+                TestHost.open(dir(), engines.on(environment.disk()), settings),
                 AutoCompaction.off(),
                 MemberObservers.NONE,
                 (reason, cause) -> {

@@ -57,6 +57,9 @@ class StartPolicyTest {
             LOCK storage/x WAL snap/CORRUPT snap/REPLACEABLE          | force drop   | Quarantine
             LOCK storage/x TAIL snap/CORRUPT                          | managed      | Salvage
             LOCK storage/x TAIL snap/VERIFY snap/REPLACEABLE          |              | Start
+            LOCK storage/x WAL snap/CORRUPT snap/REPLACEABLE snap/INSTALL | force    | Salvage
+            LOCK storage/x WAL SETTING-ASIDE                          |              | Refuse
+            LOCK storage/x WAL SETTING-ASIDE PUT-BACK-1               |              | Finish
             LOCK storage/x WAL INCOMPLETE                             |              | Refuse
             LOCK storage/x WAL INCOMPLETE                             | managed      | Finish
             LOCK set-aside/member/storage/x                           | managed      | AskPeers

@@ -18,7 +18,12 @@ public record TestHost(DataDir dir, Engines engines) implements Startup.Host {
 
     /** Takes the steps of a start with no special flag. */
     public static MemberStorage open(DataDir dir, Engines engines) throws IOException, StorageException {
-        Startup startup = new TestHost(dir, engines).startup(ClusterSettings.found(List.of()), "", false, null);
+        return open(dir, engines, ClusterSettings.found(List.of()));
+    }
+
+    public static MemberStorage open(DataDir dir, Engines engines, ClusterSettings rules)
+            throws IOException, StorageException {
+        Startup startup = new TestHost(dir, engines).startup(rules, "", false, null);
         startup.prepare();
         return startup.open(startup.next());
     }

@@ -11,7 +11,7 @@ import java.util.List;
 /** A member that a restore or an import builds beside its place. Unless {@link Swap} has committed it, closing deletes it. */
 public record StagedMember(DataDir dir) implements AutoCloseable {
 
-    /** @throws IOException if there is anything in the member's place */
+    /** Fails if there is anything in the member's place. */
     public static StagedMember create(DataDir dir) throws IOException {
         if (dir.has(Name.MEMBER) || dir.has(Name.IMPORTING)) {
             throw new IOException("data-dir \"" + dir.root() + "\" not empty or could not be read");

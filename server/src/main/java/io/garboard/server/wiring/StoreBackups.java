@@ -10,7 +10,6 @@ import io.garboard.backup.RestorePlan;
 import io.garboard.backup.RestoreRecord;
 import io.garboard.backup.RestoreTarget;
 import io.garboard.backup.RevisionBump;
-import io.garboard.backup.SavedMember;
 import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.datadir.Engines;
 import io.garboard.core.datadir.Name;
@@ -72,7 +71,7 @@ final class StoreBackups implements Backups {
     private final @Nullable BackupStore store;
     private final Duration idle;
 
-    private @Nullable SavedMember running;
+    private @Nullable RaftMember running;
     private @Nullable Listing listing;
     private ClusterGoal.@Nullable Restore listedFor;
     private long listedNanos;
@@ -91,7 +90,7 @@ final class StoreBackups implements Backups {
 
     /** Before {@link #superseded}. */
     void running(RaftMember member) {
-        running = BackupWiring.saved(member, data);
+        running = member;
     }
 
     @Override
@@ -182,8 +181,9 @@ final class StoreBackups implements Backups {
         if (store == null) {
             return "";
         }
-        FutureTask<Optional<RestoreRecord>> check =
-                new FutureTask<>(() -> RestoreRecord.superseding(store(), Objects.requireNonNull(running)));
+        RaftMember member = Objects.requireNonNull(running);
+        FutureTask<Optional<RestoreRecord>> check = new FutureTask<>(() -> RestoreRecord.superseding(
+                store(), BackupWiring.saved(member, data), member.header().getRevision()));
         Thread thread = new Thread(check, "garboard-backup-check");
         thread.setDaemon(true);
         thread.start();

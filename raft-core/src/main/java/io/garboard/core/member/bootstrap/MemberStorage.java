@@ -104,6 +104,13 @@ public final class MemberStorage {
         }
     }
 
+    /** The member has left its cluster, so nobody will supply what a repair has set aside: those copies stay. */
+    public void forced() throws IOException {
+        if (installer != null) {
+            installer.dir().removeAll(Name.REPAIRS);
+        }
+    }
+
     /** Checks that the engine and this WAL belong together. */
     public void bind(MarkerFiles wal, WalIdentity owner, RandomGenerator random) throws IOException, StorageException {
         String id = WalBinding.check(engine, wal, owner, random);
