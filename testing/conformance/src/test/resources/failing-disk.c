@@ -1,4 +1,4 @@
-/* Fails file operations below FAULT_DIR with FAULT_ERRNO: the one numbered FAULT_AT, and with FAULT_LASTS all later ones too.
+/* Fails file operations below FAULT_DIR with FAULT_ERRNO: the one numbered FAULT_AT, and with FAULT_LASTS=1 all later ones too.
  * A run of equal operations on one file counts as one. Loaded with LD_PRELOAD. */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -24,7 +24,7 @@ static int path_fails(const char *call, const char *path) {
   strcpy(last, operation);
   int number = count += is_new;
   pthread_mutex_unlock(&lock);
-  if (number < at || (number > at && !getenv("FAULT_LASTS"))) return 0;
+  if (number < at || (number > at && !atoi(getenv("FAULT_LASTS")))) return 0;
   if (number == at && is_new) fprintf(stderr, "injected fault: %s\n", operation);
   errno = atoi(getenv("FAULT_ERRNO"));
   return 1;

@@ -83,8 +83,8 @@ class FailingStartTest {
                             Integer.toString(at),
                             "FAULT_ERRNO",
                             ERRNOS.get(random.nextInt(ERRNOS.size())),
-                            random.nextBoolean() ? "FAULT_LASTS" : "FAULT_PASSES",
-                            "yes"));
+                            "FAULT_LASTS",
+                            Integer.toString(random.nextInt(2))));
                     logged.put(member, member.log().length());
                     member.startWithoutWaiting();
                     starts++;
@@ -96,7 +96,7 @@ class FailingStartTest {
             assertThat(starts * stride).as("operations of two starts").isGreaterThan(100);
 
             for (ServerProcess member : cluster.members()) {
-                member.environment(Map.of());
+                member.environment(Map.of("LD_PRELOAD", ""));
                 member.startWithoutWaiting();
             }
             for (ServerProcess member : cluster.members()) {

@@ -262,6 +262,9 @@ public final class ServerProcess implements AutoCloseable {
         }
         command.addAll(extraFlags);
         command.addAll(List.of(moreFlags));
+        if (command.stream().anyMatch(flag -> flag.startsWith("--cluster-file="))) {
+            command.removeIf(flag -> flag.startsWith("--initial-cluster="));
+        }
         ProcessBuilder builder = new ProcessBuilder(limits.applyTo(command))
                 .redirectErrorStream(true)
                 .redirectOutput(ProcessBuilder.Redirect.appendTo(logFile().toFile()));
