@@ -135,9 +135,15 @@ final class ManagedFaults {
     private void failAllDisks() {
         simulation.trace.add(0, "FAULT", "all disks fail");
         simulation.count("storage outages");
-        simulation.machines.forEach(machine -> machine.disk.setFailing(true));
-        simulation.runFor(random.nextLong(30 * SECOND));
-        simulation.machines.forEach(machine -> machine.disk.setFailing(false));
+        boolean onlyFsyncs = random.nextBoolean();
+        for (boolean on : new boolean[] {true, false}) {
+            for (ManagedMachine machine : simulation.machines) {
+                machine.disk.setFailing(on && !onlyFsyncs);
+                machine.disk.setForcesFailing(on && onlyFsyncs);
+                machine.site.setFsyncsFailing(on && onlyFsyncs);
+            }
+            simulation.runFor(on ? random.nextLong(30 * SECOND) : 0);
+        }
         simulation.lastCopies.check();
     }
 

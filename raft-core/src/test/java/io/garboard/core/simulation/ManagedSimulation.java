@@ -56,6 +56,9 @@ final class ManagedSimulation {
     int size;
     int pendingRollouts;
 
+    /** Without backups, the disks have the only copies. */
+    private final boolean backsUp;
+
     private final SplittableRandom random;
     private final Map<ManagedMachine, Waiting> waits = new HashMap<>();
     private int settledSize;
@@ -67,6 +70,7 @@ final class ManagedSimulation {
         trace = new Trace(schedule, out);
         faults = new ManagedFaults(this, random.split());
         followsFile = random.nextBoolean();
+        backsUp = random.nextInt(4) > 0;
         size = List.of(1, 3, 3, 3, 5).get(random.nextInt(5));
         settledSize = size;
         IntStream.range(0, 5).forEach(number -> machines.add(new ManagedMachine(number, random.split())));
@@ -179,7 +183,7 @@ final class ManagedSimulation {
                     .kv()
                     .put(INTERNAL, put, ResponseCallback.ignore().then(response -> {
                         checks.acknowledged(life, key);
-                        if (random.nextInt(10) == 0 && !life.machine.splitOff) {
+                        if (backsUp && random.nextInt(10) == 0 && !life.machine.splitOff) {
                             store.backUp(checks.current.id, checks.current.keys);
                         }
                     })));

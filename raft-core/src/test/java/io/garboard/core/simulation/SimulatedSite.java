@@ -30,6 +30,7 @@ final class SimulatedSite implements Engines {
     private int created;
     private boolean refusing;
     private boolean failsNextCommit;
+    private boolean fsyncsFailing;
 
     /** A volume snapshot. */
     record Copy(Map<String, SimulatedEngine.Files> engines) {}
@@ -42,6 +43,11 @@ final class SimulatedSite implements Engines {
     /** Whether no engine takes a batch, as if the disk were full for them. */
     void setRefusing(boolean on) {
         refusing = on;
+    }
+
+    /** Whether an engine fails the fsync at the end of its opening, as the real ones would. */
+    void setFsyncsFailing(boolean on) {
+        fsyncsFailing = on;
     }
 
     /** The machine stops: each engine loses some of the last batches that were not synced. */
@@ -127,6 +133,9 @@ final class SimulatedSite implements Engines {
                 new MarkerFiles(disk, directory).add(name);
             } else if (!disk.list(directory).contains(ROWS)) {
                 throw new Violation("a member opens an engine that it has half deleted: " + directory);
+            }
+            if (fsyncsFailing) {
+                throw new SimulatedDisk.Failure("Input/output error");
             }
         } catch (IOException e) {
             throw new StorageException(StorageException.Kind.CORRUPT, "the engine's disk fails: " + e, e);

@@ -263,7 +263,8 @@ public final class ServerProcess implements AutoCloseable {
         command.addAll(extraFlags);
         command.addAll(List.of(moreFlags));
         if (command.stream().anyMatch(flag -> flag.startsWith("--cluster-file="))) {
-            command.removeIf(flag -> flag.startsWith("--initial-cluster="));
+            int list = command.indexOf("--initial-cluster");
+            command.subList(list, list + 2).clear();
         }
         ProcessBuilder builder = new ProcessBuilder(limits.applyTo(command))
                 .redirectErrorStream(true)
