@@ -53,6 +53,10 @@ public final class MembershipControl {
         return cluster.members();
     }
 
+    public boolean isRemoved(long memberId) {
+        return cluster.isRemoved(memberId);
+    }
+
     /** Whether this cluster was forced to continue without that member. */
     public boolean isForcedOut(long memberId) {
         return cluster.isForcedOut(memberId);

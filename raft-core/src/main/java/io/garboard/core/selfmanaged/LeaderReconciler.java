@@ -46,6 +46,7 @@ final class LeaderReconciler {
     private long previousCommitIndex = Long.MAX_VALUE;
     private volatile boolean proposing;
     private volatile String obstacle = "";
+    private volatile List<Long> removedCandidates = List.of();
 
     LeaderReconciler(MembershipControl member, LongSupplier nanoClock) {
         this.member = member;
@@ -55,6 +56,11 @@ final class LeaderReconciler {
     /** What keeps the next change back; empty if nothing does. Any thread. */
     String obstacle() {
         return obstacle;
+    }
+
+    /** The ids that waiting members offer, and that can never be added again. Any thread. */
+    List<Long> removedCandidates() {
+        return removedCandidates;
     }
 
     /** Null if no survey is due. */
@@ -115,6 +121,10 @@ final class LeaderReconciler {
             return;
         }
         long now = nanoClock.getAsLong();
+        removedCandidates = peers.answers().values().stream()
+                .map(ManagedStatus::getCandidateId)
+                .filter(member::isRemoved)
+                .toList();
         Set<Long> connected = new HashSet<>(Set.of(own.getMemberId()));
         Set<Long> gone = new HashSet<>();
         for (ClusterMember each : seen.members) {

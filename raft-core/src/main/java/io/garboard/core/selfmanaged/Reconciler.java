@@ -105,6 +105,7 @@ public final class Reconciler {
                 .setLeader(node.isLeader())
                 .setAppliedIndex(node.appliedIndex())
                 .setForming(forming)
+                .addAllRemovedCandidates(leader.removedCandidates())
                 .setWaiting(node.isLeader() ? leader.obstacle() : "");
         for (ClusterMember each : member.members()) {
             status.addMembers(ManagedMember.newBuilder().setId(each.id()).addAllPeerUrls(each.peerUrls()));

@@ -52,11 +52,12 @@ public final class ManagedStartup {
     private final DataDir dir;
     private final Supplier<ClusterGoal> goals;
     private final Backups backups;
+    private final RandomGenerator random;
     private final LongSupplier nanoClock;
     private final WaitingLog log;
 
     /** Never used by another process, so a member that lost its disk cannot come back under an id that has voted. */
-    private final long candidateId;
+    private long candidateId;
 
     private final Map<List<String>, Long> callers = new ConcurrentHashMap<>();
 
@@ -82,6 +83,7 @@ public final class ManagedStartup {
         this.dir = startup.dir();
         this.goals = goals;
         this.backups = backups;
+        this.random = random;
         this.nanoClock = nanoClock;
         this.log = new WaitingLog(nanoClock);
         this.candidateId = random.nextLong() | 1;
@@ -138,6 +140,11 @@ public final class ManagedStartup {
                 && nanoClock.getAsLong() - retryNanos >= 0
                 && survey.where(ManagedStatus::getLeader).isEmpty()) {
             startup.setFinding(null);
+        }
+        if (survey != null
+                && !survey.where(peer -> peer.getRemovedCandidatesList().contains(candidateId))
+                        .isEmpty()) {
+            candidateId = random.nextLong() | 1;
         }
         try {
             return step(survey);
