@@ -30,6 +30,9 @@ public record ClusterGoal(
      */
     public record Restore(String id, @Nullable Instant to, long revision, String timeline) {
 
+        /** The revision of a setting whose time or revision is given without a value. No backup matches it. */
+        public static final long EMPTY_TARGET = -1;
+
         public String decision() {
             return decision(id);
         }

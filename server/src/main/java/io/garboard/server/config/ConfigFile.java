@@ -116,13 +116,6 @@ final class ConfigFile {
                 throw new ConfigException(
                         "unknown key " + path + " in " + file + ": expected one of " + new TreeSet<>(section.keySet()));
             }
-            if (lower(name).equals("restore")
-                    && lower(key).startsWith("to")
-                    && ConfigValues.text(path, Flag.Type.STRING, field.getValueNode())
-                            .isBlank()) {
-                throw new ConfigException(path + " in " + file
-                        + " is empty: give a value, or remove the key to restore the newest backup");
-            }
             readFlag(section.getOrDefault(lower(key), lower(path)), path, field.getValueNode());
         }
     }
@@ -163,6 +156,10 @@ final class ConfigFile {
             // What a template writes for an unset variable. etcd admits nobody; ignoring it would admit everybody.
             throw new ConfigException(
                     shownAs + " in " + file + " has only an empty name: give a name, or remove the key");
+        }
+        if (flagName.equals("restore-to-revision") && text.isEmpty()) {
+            // Unlike a missing key, it does not mean the newest backup.
+            text = "0";
         }
         // etcd leaves the default in place for an empty text, so an example file with empty values works.
         if (text.isEmpty()

@@ -145,11 +145,10 @@ public final class SelfManagedFlags {
         String to = values.string("restore-to").strip();
         long revision = values.number("restore-to-revision");
         // What a script passes for an unset variable must not become the newest state.
-        if ((values.isExplicit("restore-to") && to.isEmpty())
-                || (values.isExplicit("restore-to-revision") && revision == 0)) {
-            throw new ConfigException(
-                    "--restore-to" + (values.isExplicit("restore-to") && to.isEmpty() ? " is empty" : "-revision is 0")
-                            + ": give a value, or leave it out to restore the newest backup");
+        if (to.isEmpty()
+                && revision == 0
+                && (values.isExplicit("restore-to") || values.isExplicit("restore-to-revision"))) {
+            return new ClusterGoal.Restore(id(values, "restore-id"), null, ClusterGoal.Restore.EMPTY_TARGET, "");
         }
         if (!to.isEmpty() && revision != 0) {
             throw new ConfigException("give either --restore-to or --restore-to-revision");

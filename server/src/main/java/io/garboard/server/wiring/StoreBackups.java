@@ -244,7 +244,10 @@ final class StoreBackups implements Backups {
         RestoreTarget target = new RestoreTarget.Newest();
         List<BackupHistory> candidates = catalog.heads();
         if (setting != null) {
-            if (setting.to() != null) {
+            if (setting.revision() == ClusterGoal.Restore.EMPTY_TARGET) {
+                throw new IOException(
+                        "its time or revision is empty: give a value, or remove the key to restore the newest backup");
+            } else if (setting.to() != null) {
                 target = new RestoreTarget.AtTime(setting.to());
             } else if (setting.revision() > 0) {
                 target = new RestoreTarget.AtRevision(setting.revision());

@@ -76,6 +76,24 @@ class SelfManagedFlagsTest {
                 .hasMessageContaining(error);
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            timeline: ''           | 0
+            to:                    | -1
+            to: ' '                | -1
+            to-revision:           | -1
+            to-revision: 0         | -1
+            to: '', to-revision: 5 | 5
+            """)
+    void anEmptyTargetIsNotTheNewestBackup(String keys, long revision) throws Exception {
+        Path file = write(ALONE + "\nrestore: {id: a, " + keys + " }");
+
+        assertThat(load("--self-managed", "--backup-config=b", "--cluster-file=" + file)
+                        .first()
+                        .restore())
+                .isEqualTo(new ClusterGoal.Restore("a", null, revision, ""));
+    }
+
     @Test
     void theClusterFileCountsOnceItIsValidAndHasStoppedChanging() throws Exception {
         ClusterFileWatch watch = new ClusterFileWatch(load("--self-managed", "--cluster-file=" + write(ALONE)));
