@@ -18,7 +18,6 @@ import io.garboard.server.config.ConfigLoader;
 import io.garboard.server.config.ServerConfig;
 import io.garboard.server.launch.DataDirectory;
 import io.garboard.server.launch.StagedMember;
-import io.garboard.server.launch.StartException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -90,12 +89,12 @@ class ClusterBootstrapTest {
         long own = ClusterIdentity.memberId(List.of("http://10.0.0.2:2380"), "etcd-cluster");
         PeerDirectory running = answering(member(1, 1, "a"), member(2, own, "b"), member(3, 3, "c"));
         assertThatThrownBy(() -> second(running, "new"))
-                .isInstanceOf(StartException.class)
+                .isInstanceOf(IOException.class)
                 .hasMessageContaining("member " + Long.toHexString(own) + " has already been bootstrapped")
                 .hasMessageContaining("etcdctl member remove")
                 .hasMessageContaining("--initial-cluster-state=existing");
         assertThatThrownBy(() -> second(running, "existing"))
-                .isInstanceOf(StartException.class)
+                .isInstanceOf(IOException.class)
                 .hasMessageContaining("has run before");
         assertThatThrownBy(() -> second(NOBODY, "new")).hasMessageContaining("an earlier run recorded");
         assertThat(second(answering(member(1, 1, "a"), member(2, 42, ""), member(3, 3, "c")), "existing")
