@@ -38,7 +38,7 @@ public final class Reconciler {
     private final String name;
     private final Supplier<ClusterGoal> goals;
     private final DataDir dir;
-    private final Backups backups;
+    private final RivalHistories histories;
     private final SettingsWatch settings;
     private final MembershipControl member;
     private final LongSupplier nanoClock;
@@ -56,14 +56,6 @@ public final class Reconciler {
     private boolean seekingLeader;
     private boolean reconciling;
 
-    /** Why a restore has replaced this data; empty if none has, and null until the store has been asked. */
-    private volatile @Nullable String superseded;
-
-    private long supersededNanos;
-
-    /** The leader of the members that this cluster was forced to continue without; empty if there is none. */
-    private String rival = "";
-
     public Reconciler(
             String name,
             Supplier<ClusterGoal> goals,
@@ -76,7 +68,7 @@ public final class Reconciler {
         this.name = name;
         this.goals = goals;
         this.dir = dir;
-        this.backups = backups;
+
         this.settings = new SettingsWatch(dir, backups, nanoClock);
         this.member = member;
         this.nanoClock = nanoClock;
@@ -85,7 +77,7 @@ public final class Reconciler {
         this.leader = new LeaderReconciler(member, nanoClock);
         this.goal = goals.get();
         this.forming = dir.has(Name.FORMING);
-        this.superseded = forming ? "" : null;
+        this.histories = new RivalHistories(member, backups, nanoClock, forming);
         this.soughtNanos = nanoClock.getAsLong();
         this.leaderSeenNanos = soughtNanos;
         log.set(ledWait());
@@ -118,7 +110,7 @@ public final class Reconciler {
      * acknowledged by a minority of the disks. Also false for data that a restore has replaced. Any thread.
      */
     public boolean mayServe() {
-        return !forming && "".equals(superseded);
+        return !forming && histories.isCurrent();
     }
 
     /** Whether a restore or continue-from setting has no effect, and the log says why. Any thread. */
@@ -137,8 +129,7 @@ public final class Reconciler {
         member.alsoDial(goal.members().stream()
                 .collect(Collectors.toMap(ManagedMember::getName, ManagedMember::getPeerUrlsList)));
         // Reading the backups must not delay the start.
-        boolean isFirst = superseded == null;
-        checkSuperseded();
+        boolean isFirst = histories.checkStore();
         checkFormed(member.status());
         boolean restoring = !isFirst && settings.check(goal);
         List<List<String>> urls = clusterTargets();
@@ -200,7 +191,8 @@ public final class Reconciler {
         } else if (continueFrom != null && nanoClock.getAsLong() - leaderSeenNanos >= LEADERLESS_NANOS) {
             settings.record(continueFrom.leaderless());
             restart.accept("the cluster is to continue from " + continueFrom.member());
-        } else if (continueFrom == null && !peers.where(this::hasReplacedQuorum).isEmpty()) {
+        } else if (continueFrom == null
+                && peers.where(this::hasContinuedWithout).stream().anyMatch(histories::hasReplacedQuorum)) {
             dir.add(Name.OBSOLETE);
             restart.accept("the cluster has continued without this member, which will ask to rejoin");
         } else if (continueFrom == null) {
@@ -214,67 +206,27 @@ public final class Reconciler {
                 && Survey.lists(peer, member.status().memberId());
     }
 
-    /** Whether the peer leads a forced cluster that has taken over a majority of this member's voters, which so have no quorum. */
-    private boolean hasReplacedQuorum(ManagedStatus peer) {
-        List<ClusterMember> voters =
-                member.members().stream().filter(each -> !each.learner()).toList();
-        long taken = voters.stream()
-                .filter(voter -> peer.getMembersList().stream()
-                        .anyMatch(other -> other.getPeerUrlsList().equals(voter.peerUrls())))
-                .count();
-        return isForcedLeader(peer) && 2 * taken >= voters.size();
-    }
-
-    private boolean isForcedLeader(ManagedStatus peer) {
-        return peer.getLeader()
-                && peer.getClusterId() == member.clusterId()
-                && !isOwnLeader(peer)
-                && !member.isForcedOut(peer.getMemberId())
-                && peer.getDecisionsList().stream()
-                        .anyMatch(each -> ClusterGoal.ContinueFrom.wasCarriedOut(each)
-                                && !settings.decisions().contains(each));
+    private boolean hasContinuedWithout(ManagedStatus peer) {
+        return histories.hasContinuedWithout(peer, settings.decisions());
     }
 
     /** Whether the members that this cluster was forced to continue without have a quorum after all. */
     private boolean isOverruled(Survey peers) throws IOException {
-        List<ManagedStatus> leaders = peers.where(peer -> peer.getLeader()
-                && peer.getClusterId() == member.clusterId()
-                && member.isForcedOut(peer.getMemberId()));
-        rival = leaders.isEmpty() ? "" : leaders.get(0).getName();
+        ManagedStatus rival = histories.findRival(peers);
         ClusterGoal.ContinueFrom setting = goal.continueFrom();
         // They had a leader when the setting came, so its reason never held.
-        if (setting != null
-                && leaders.stream().anyMatch(peer -> peer.getDecisionsList().contains(setting.decision()))) {
+        if (rival != null && setting != null && rival.getDecisionsList().contains(setting.decision())) {
             dir.add(Name.DIVERGED, Long.toHexString(member.status().memberId()));
-            restart.accept("continue-from " + setting.id() + " was a mistake: " + rival
+            restart.accept("continue-from " + setting.id() + " was a mistake: " + rival.getName()
                     + " leads a quorum that was never lost");
         }
-        return !leaders.isEmpty();
-    }
-
-    /** An unreachable store keeps no member with data from serving, but does not lift a verdict either. */
-    private void checkSuperseded() {
-        long now = nanoClock.getAsLong();
-        if (superseded == null || (!superseded.isEmpty() && now - supersededNanos >= LEADERLESS_NANOS)) {
-            supersededNanos = now;
-            try {
-                superseded = backups.superseded();
-            } catch (IOException e) {
-                LOG.warn("cannot check whether a restore has replaced this member's data: {}", e.getMessage());
-                superseded = Objects.requireNonNullElse(superseded, "");
-            }
-        }
+        return rival != null;
     }
 
     /** What a member that has a leader waits for. */
     private @Nullable Waiting ledWait() {
-        String verdict = superseded;
-        if (verdict != null && !verdict.isEmpty()) {
-            return new Waiting(Reason.SUPERSEDED, verdict);
-        } else if (!rival.isEmpty()) {
-            return Waiting.severalClusters("this member, which continue-from has split off, and " + rival);
-        }
-        return forming ? formingWait() : null;
+        Waiting other = histories.waiting();
+        return other == null && forming ? formingWait() : other;
     }
 
     private ClusterGoal.@Nullable ContinueFrom pendingContinueFrom() {
@@ -312,7 +264,7 @@ public final class Reconciler {
 
     private Waiting diagnose(Survey peers) {
         List<ManagedStatus> rivals = peers.where(peer ->
-                isForcedLeader(peer) || (Survey.hasUsableData(peer) && peer.getClusterId() != member.clusterId()));
+                hasContinuedWithout(peer) || (Survey.hasUsableData(peer) && peer.getClusterId() != member.clusterId()));
         if (!rivals.isEmpty()) {
             return Waiting.severalClusters("this member and " + Survey.names(rivals));
         }
