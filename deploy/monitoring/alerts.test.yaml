@@ -94,15 +94,20 @@ tests:
   - name: GarboardWritesRefused
     interval: 1m
     input_series:
-      - {series: 'garboard_writes_refused{instance="m1",cause="quota",resource="pods",resource_namespace="shop"}', values: '_ 1x20'}
+      - {series: 'garboard_writes_refused{instance="m1",cause="quota",control_plane="/a",resource="pods",resource_namespace="shop"}', values: '_ 1x20'}
+      - {series: 'garboard_writes_refused{instance="m2",cause="quota"}', values: '_ 1x20'}
     alert_rule_test:
       - {alertname: GarboardWritesRefused, eval_time: 0m, exp_alerts: []}
       - alertname: GarboardWritesRefused
         eval_time: 2m
         exp_alerts:
-          - exp_labels: {severity: critical, instance: m1, cause: quota, resource: pods, resource_namespace: shop}
+          - exp_labels: {severity: critical, instance: m1, cause: quota, control_plane: /a, resource: pods, resource_namespace: shop}
             exp_annotations:
-              summary: 'm1 is at its quota and refuses writes of pods, mostly in namespace shop.'
+              summary: 'm1 is at its quota and refuses writes of pods in namespace shop under /a.'
+              runbook: monitoring.md#quota-exceeded
+          - exp_labels: {severity: critical, instance: m2, cause: quota}
+            exp_annotations:
+              summary: 'm2 is at its quota and refuses writes: the store is too small, and no resource stands out.'
               runbook: monitoring.md#quota-exceeded
   - name: GarboardMemoryRunsOut
     interval: 1m
@@ -171,6 +176,19 @@ tests:
             exp_annotations:
               summary: 'm1 does not reach its key service: after a restart it could not read encrypted values.'
               runbook: encryption.md#troubleshooting
+  - name: GarboardSecretsInClear
+    interval: 1m
+    input_series:
+      - {series: 'garboard_encryption_secrets_in_clear{instance="m1",prefix="/a/secrets/"}', values: '_ 1x10'}
+    alert_rule_test:
+      - {alertname: GarboardSecretsInClear, eval_time: 0m, exp_alerts: []}
+      - alertname: GarboardSecretsInClear
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: m1, prefix: /a/secrets/}
+            exp_annotations:
+              summary: 'Secrets under /a/secrets/ are not encrypted on m1: name their control plane with --kubernetes-prefix, or add the prefix to the encryption config.'
+              runbook: encryption.md#other-prefixes
   - name: GarboardValuesUnreadable
     interval: 1m
     input_series:

@@ -8,9 +8,6 @@ keyService:
   # For one call, as the timeout in kube-apiserver's EncryptionConfiguration.
   timeout: 3s
 
-prefixes:
-  - /registry/secrets/
-
 dataKeyRotation: 30d
 # The plugin's cloud may be away for so long before Secrets cannot be read or written.
 keepUnwrappedKeys: 1d

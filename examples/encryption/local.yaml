@@ -11,11 +11,11 @@ keyService:
   # Made by 'garboard keyring init-local'; mode 0600, owned by the user that garboard runs as. Losing it is losing the data.
   keyFile: /etc/garboard/encryption.key
 
-# Values whose key begins with one of these are encrypted. Left out: Secrets alone.
-prefixes:
-  - /registry/secrets/
-  # - /registry/configmaps/
-  # - /registry/example.com/credentials/
+# Values whose key begins with one of these are encrypted. Left out: the Secrets under /registry and each --kubernetes-prefix.
+# prefixes:
+#   - /registry/secrets/
+#   - /registry/configmaps/
+#   - /registry/example.com/credentials/
 
 # Make a new data key when the present one is so old, or never. Left out: never.
 dataKeyRotation: 30d

@@ -20,9 +20,6 @@ keyService:
   # For one call.
   timeout: 3s
 
-prefixes:
-  - /registry/secrets/
-
 dataKeyRotation: 30d
 keepUnwrappedKeys: 1d
 # Memory for decrypted values, so that Secrets that are listed again and again are decrypted once. They are overwritten when

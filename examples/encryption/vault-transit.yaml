@@ -28,9 +28,6 @@ keyService:
   # derived: false
   timeout: 3s
 
-prefixes:
-  - /registry/secrets/
-
 dataKeyRotation: 30d
 keepUnwrappedKeys: 1d
 # Memory for decrypted values, so that Secrets that are listed again and again are decrypted once. They are overwritten when

@@ -49,7 +49,7 @@ groups:
         expr: garboard_writes_refused == 1
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.instance }} is at its {{ $labels.cause }} and refuses writes of {{ $labels.resource }}{{ with $labels.resource_namespace }}, mostly in namespace {{ . }}{{ end }}.'
+          summary: '{{ $labels.instance }} is at its {{ $labels.cause }} and refuses writes{{ with $labels.resource }} of {{ . }}{{ end }}{{ with $labels.resource_namespace }} in namespace {{ . }}{{ end }}{{ with $labels.control_plane }} under {{ . }}{{ end }}{{ if not (or $labels.resource $labels.control_plane) }}: the store is too small, and no resource stands out{{ end }}.'
           runbook: monitoring.md#quota-exceeded
       - alert: GarboardMemoryRunsOut
         expr: garboard_suggested_memory_limit_bytes and garboard_index_heap_bytes / garboard_index_heap_limit_bytes > 0.8
@@ -86,6 +86,12 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} does not reach its key service: after a restart it could not read encrypted values.'
           runbook: encryption.md#troubleshooting
+      - alert: GarboardSecretsInClear
+        expr: garboard_encryption_secrets_in_clear == 1
+        labels: {severity: critical}
+        annotations:
+          summary: 'Secrets under {{ $labels.prefix }} are not encrypted on {{ $labels.instance }}: name their control plane with --kubernetes-prefix, or add the prefix to the encryption config.'
+          runbook: encryption.md#other-prefixes
       - alert: GarboardValuesUnreadable
         expr: garboard_encryption_unreadable_rows > 0
         labels: {severity: critical}

@@ -85,6 +85,27 @@ final class ConnectionLimitsTest {
         }
     }
 
+    @Test
+    void anIdleGrpcConnectionIsKeptAndTheNewOneRefused() throws Exception {
+        try (RunningProxy proxy = limited(new ConnectionLimits(1, 3_600_000, 1 << 20, 4 << 20));
+                RawHttp2 idle = new RawHttp2(proxy.url().port())) {
+            putOn(idle, 1);
+            // Longer than a connection counts as busy.
+            Thread.sleep(2_500);
+            try (Socket newcomer = connect(proxy.url().port())) {
+                assertThat(newcomer.getInputStream().read()).isEqualTo(-1);
+            }
+            putOn(idle, 3);
+        }
+    }
+
+    private static void putOn(RawHttp2 client, int stream) throws Exception {
+        client.call(stream, "/etcdserverpb.KV/Put");
+        client.message(stream, put(10).toByteArray(), true);
+        client.flush();
+        assertThat(client.readUntil(RawHttp2.DATA).stream()).isEqualTo(stream);
+    }
+
     /** Beginnings of HTTP/1.1, of HTTP/2's preface, and of HTTP/2 without its settings. */
     @ParameterizedTest
     @ValueSource(strings = {"", "GET /health HTT", "PRI * HTTP/2.0\r\n\r\nS", "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"})

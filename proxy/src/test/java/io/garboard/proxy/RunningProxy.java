@@ -8,6 +8,7 @@ import com.linecorp.armeria.common.AggregatedHttpResponse;
 import io.garboard.config.ListenUrl;
 import io.garboard.console.ConsoleService;
 import io.garboard.console.wire.ConsoleGrpc;
+import io.garboard.core.service.KubernetesPrefixes;
 import io.garboard.proxy.fake.FakeMember;
 import io.garboard.proxy.metrics.MetricsRegistry;
 import io.garboard.proxy.transport.EventLoops;
@@ -26,7 +27,7 @@ final class RunningProxy implements AutoCloseable {
     final MetricsRegistry metrics = new MetricsRegistry();
     final ProxyServer server;
     private final ConsoleService console =
-            new ConsoleService(member, metrics::value, () -> null, InstantSource.system());
+            new ConsoleService(member, KubernetesPrefixes.DEFAULT, metrics::value, () -> null, InstantSource.system());
     private final ClientFactory clients = ClientFactory.builder()
             .idleTimeoutMillis(0)
             .http2InitialConnectionWindowSize(1 << 24)

@@ -3,6 +3,7 @@ package io.garboard.encryption.config;
 import io.garboard.config.TextFiles;
 import io.garboard.config.YamlSection;
 import io.garboard.config.YamlSection.InvalidConfigException;
+import io.garboard.core.service.KubernetesPrefixes;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -43,10 +44,17 @@ public final class EncryptionConfigFile {
     private static final int DECRYPTED_VALUES_MAX = 1024;
 
     private final KeyServiceCatalog catalog;
+    private final KubernetesPrefixes kubernetes;
 
     /** A reader that knows the providers of {@code catalog}, and their options. */
     public EncryptionConfigFile(KeyServiceCatalog catalog) {
+        this(catalog, KubernetesPrefixes.DEFAULT);
+    }
+
+    /** The same, where a file without {@code prefixes} encrypts the Secrets of these control planes. */
+    public EncryptionConfigFile(KeyServiceCatalog catalog, KubernetesPrefixes kubernetes) {
         this.catalog = catalog;
+        this.kubernetes = kubernetes;
     }
 
     /** Reads {@code file}. */
@@ -84,8 +92,12 @@ public final class EncryptionConfigFile {
                 settings);
     }
 
-    private static List<String> prefixes(YamlSection root) throws InvalidConfigException {
-        List<String> prefixes = root.texts(PREFIXES, EncryptionSettings.DEFAULT.prefixes());
+    private List<String> prefixes(YamlSection root) throws InvalidConfigException {
+        List<String> defaults = kubernetes.secretPrefixes();
+        List<String> prefixes = root.texts(PREFIXES, defaults);
+        if (prefixes.equals(defaults)) {
+            return defaults;
+        }
         if (prefixes.isEmpty()) {
             throw root.failure(PREFIXES, PREFIXES + " is empty: leave it out for the default, or name one");
         }

@@ -1,5 +1,6 @@
 package io.garboard.encryption.config;
 
+import io.garboard.core.service.KubernetesPrefixes;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -30,7 +31,7 @@ public record EncryptionSettings(
 
     /** What is not configured. */
     public static final EncryptionSettings DEFAULT = new EncryptionSettings(
-            List.of("/registry/secrets/"),
+            KubernetesPrefixes.DEFAULT.secretPrefixes(),
             false,
             500,
             Duration.ofSeconds(10),

@@ -32,14 +32,17 @@ final class EncryptedKv implements KvService {
 
     private final KvService inner;
     private final EncryptionRules.Source rules;
+    private final ClearSecrets clearSecrets;
 
-    EncryptedKv(KvService inner, EncryptionRules.Source rules) {
+    EncryptedKv(KvService inner, EncryptionRules.Source rules, ClearSecrets clearSecrets) {
+        this.clearSecrets = clearSecrets;
         this.inner = inner;
         this.rules = rules;
     }
 
     @Override
     public void put(RequestContext context, PutRequest request, ResponseCallback<PutResponse> callback) {
+        clearSecrets.observe(request, rules.current());
         put(context, request, callback, 0);
     }
 
@@ -210,6 +213,7 @@ final class EncryptedKv implements KvService {
 
     @Override
     public void txn(RequestContext context, TxnRequest request, ResponseCallback<TxnResponse> callback) {
+        clearSecrets.observe(request, rules.current());
         txn(context, request, callback, 0);
     }
 

@@ -44,12 +44,16 @@ public final class KeyringAdminService {
     private final KeyringStatusReport report;
 
     KeyringAdminService(
-            EncryptionService core, EncryptionSettings settings, KeyringUnwrapper unwrapper, PeerEncryptionPoll peers) {
+            EncryptionService core,
+            EncryptionSettings settings,
+            KeyringUnwrapper unwrapper,
+            PeerEncryptionPoll peers,
+            ClearSecrets clearSecrets) {
         this.core = core;
         this.settings = settings;
         this.unwrapper = unwrapper;
         this.editor = unwrapper.editor();
-        this.report = new KeyringStatusReport(core, unwrapper, peers);
+        this.report = new KeyringStatusReport(core, unwrapper, peers, clearSecrets);
     }
 
     /** A change could not be made; nothing was done. The message says why. */

@@ -5,12 +5,14 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.command.Reencryption;
+import io.garboard.core.encryption.rules.KeyPrefixes;
 import io.garboard.core.peer.wire.PeerEncryptionResponse;
 import io.garboard.core.service.EncryptionService;
 import io.garboard.core.service.EncryptionService.MemberAnswer;
 import io.garboard.encryption.keyring.Keyring;
 import io.garboard.encryption.keyring.KeyringUnwrapper;
 import io.garboard.encryption.keyring.KeyringUnwrapper.ServiceStatus;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -20,11 +22,14 @@ final class KeyringStatusReport {
     private final EncryptionService core;
     private final KeyringUnwrapper unwrapper;
     private final PeerEncryptionPoll peers;
+    private final ClearSecrets clearSecrets;
 
-    KeyringStatusReport(EncryptionService core, KeyringUnwrapper unwrapper, PeerEncryptionPoll peers) {
+    KeyringStatusReport(
+            EncryptionService core, KeyringUnwrapper unwrapper, PeerEncryptionPoll peers, ClearSecrets clearSecrets) {
         this.core = core;
         this.unwrapper = unwrapper;
         this.peers = peers;
+        this.clearSecrets = clearSecrets;
     }
 
     /** Blocks for as long as members take to answer. */
@@ -39,8 +44,13 @@ final class KeyringStatusReport {
             lines.add("keyring: " + keyring.id() + " generation " + keyring.generation());
             keyring.epochs().forEach(epoch -> lines.add(line(epoch, keyring)));
         }
-        state.getSecretPrefixesList().forEach(prefix -> lines.add("encrypted: " + prefix.toStringUtf8()));
-        state.getFormerPrefixesList().forEach(prefix -> lines.add("being decrypted: " + prefix.toStringUtf8()));
+        state.getSecretPrefixesList().forEach(prefix -> lines.add("encrypted: " + KeyPrefixes.text(prefix)));
+        state.getFormerPrefixesList().forEach(prefix -> lines.add("being decrypted: " + KeyPrefixes.text(prefix)));
+        try {
+            clearSecrets.search().forEach(prefix -> lines.add("WARNING: " + ClearSecrets.warning(prefix)));
+        } catch (IOException e) {
+            lines.add("WARNING: cannot search for Secrets in clear: " + e.getMessage());
+        }
         if (state.hasReencryption()) {
             lines.add(line(state.getReencryption()));
         }
@@ -143,6 +153,11 @@ final class KeyringStatusReport {
         }
         json.putPOJO("encryptedPrefixes", MemberEncryption.texts(state.getSecretPrefixesList()));
         json.putPOJO("decryptingPrefixes", MemberEncryption.texts(state.getFormerPrefixesList()));
+        try {
+            json.putPOJO("secretsInClear", clearSecrets.search());
+        } catch (IOException e) {
+            json.put("secretsInClearError", e.getMessage());
+        }
         json.putPOJO("membersWithOtherConfig", peers.dissenters(members));
         if (state.hasReencryption()) {
             write(json.putObject("reencryption"), state.getReencryption());

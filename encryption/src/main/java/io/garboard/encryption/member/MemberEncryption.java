@@ -46,6 +46,7 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
     private final ThreadLocal<KeyValueRow> rowViews = ThreadLocal.withInitial(KeyValueRow::new);
     private final Worker timer;
     private final Poller controller;
+    private final ClearSecrets clearSecrets;
     private final @Nullable KeyringAdminService keyringAdmin;
     private ByteString keyring = ByteString.EMPTY;
     private volatile @Nullable EncryptionRules current;
@@ -72,6 +73,7 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
                 applied(core.state());
             }
         }
+        clearSecrets = new ClearSecrets(core::state, !configured.isEmpty());
         core.plainRows(this::plainRow);
         core.describe(() -> PeerEncryptionPoll.ownAnswer(settings, keys.keyring()));
         if (settings == null || unwrapper == null) {
@@ -80,7 +82,7 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
             return;
         }
         PeerEncryptionPoll peers = new PeerEncryptionPoll(core::ask, settings, System::nanoTime);
-        keyringAdmin = new KeyringAdminService(core, settings, unwrapper, peers);
+        keyringAdmin = new KeyringAdminService(core, settings, unwrapper, peers, clearSecrets);
         controller = threads.poll(
                 "encryption-controller",
                 new EncryptionController(core, settings, this, keyringAdmin, unwrapper, peers, cipher)::attempt);
@@ -98,11 +100,11 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
     }
 
     public static List<ByteString> bytes(List<String> texts) {
-        return texts.stream().map(ByteString::copyFromUtf8).toList();
+        return texts.stream().map(KeyPrefixes::parse).toList();
     }
 
     public static List<String> texts(List<ByteString> bytes) {
-        return bytes.stream().map(ByteString::toStringUtf8).toList();
+        return bytes.stream().map(KeyPrefixes::text).toList();
     }
 
     /** On a loop of the core, or in the constructor. */
@@ -181,12 +183,17 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
 
     /** The member as clients are to see it: its values are encrypted below this and in clear above it. */
     public Member decorate(Member member) {
-        return new MemberView(member, new EncryptedKv(member.kv(), this), new EncryptedWatch(member.watch(), this));
+        return new MemberView(
+                member, new EncryptedKv(member.kv(), this, clearSecrets), new EncryptedWatch(member.watch(), this));
     }
 
     /** What administrators of the keyring may ask for; null without a configuration. */
     public @Nullable KeyringAdminService keyringAdmin() {
         return keyringAdmin;
+    }
+
+    public ClearSecrets clearSecrets() {
+        return clearSecrets;
     }
 
     public EncryptionMetrics metrics() {
@@ -219,6 +226,7 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
     @Override
     public void close() {
         controller.close();
+        clearSecrets.close();
         timer.close(0);
     }
 }

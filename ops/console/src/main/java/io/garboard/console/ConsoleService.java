@@ -17,6 +17,7 @@ import io.garboard.console.wire.SpaceResponse;
 import io.garboard.console.wire.TrafficRequest;
 import io.garboard.console.wire.TrafficResponse;
 import io.garboard.core.error.EtcdError;
+import io.garboard.core.service.KubernetesPrefixes;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.Member;
 import io.garboard.core.service.RequestContext;
@@ -56,13 +57,20 @@ public final class ConsoleService implements AutoCloseable {
      *
      * @param member as it is below its encryption: no value is ever decrypted for this
      */
-    public ConsoleService(Member member, Figures figures, BackupState.Source backup, InstantSource clock) {
+    public ConsoleService(
+            Member member,
+            KubernetesPrefixes configured,
+            Figures figures,
+            BackupState.Source backup,
+            InstantSource clock) {
         this.member = member;
+        // These are only named, so the well-known prefixes need no setting.
+        KubernetesPrefixes kubernetes = configured.and(KubernetesPrefixes.REGISTRY, "/kubernetes.io", "/openshift.io");
         KeyReader keys = new KeyReader(member.kv());
-        this.traffic = new TrafficMonitor(clock, System::nanoTime);
-        this.space = new SpaceMonitor(keys, member.metrics(), clock, counting);
+        this.traffic = new TrafficMonitor(kubernetes, clock, System::nanoTime);
+        this.space = new SpaceMonitor(keys, kubernetes, member.metrics(), clock, counting);
         this.overview = new ClusterOverview(member, figures, backup, clock);
-        this.objects = new ObjectHistory(keys);
+        this.objects = new ObjectHistory(keys, kubernetes);
         this.changes = new RecentChanges(member.watch(), clock);
         var unused = thread.scheduleWithFixedDelay(changes::sweep, 1, 1, TimeUnit.MINUTES);
     }

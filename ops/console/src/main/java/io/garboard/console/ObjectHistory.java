@@ -6,6 +6,7 @@ import io.garboard.console.wire.ObjectResponse;
 import io.garboard.console.wire.ObjectVersion;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.service.KubernetesKey;
+import io.garboard.core.service.KubernetesPrefixes;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.etcd.wire.RangeResponse;
@@ -25,13 +26,15 @@ final class ObjectHistory {
     private static final Pattern SECRET = Pattern.compile("(?m)^kind: ['\"]?Secret['\"]?$");
 
     private final KeyReader keys;
+    private final KubernetesPrefixes kubernetes;
 
-    ObjectHistory(KeyReader keys) {
+    ObjectHistory(KeyReader keys, KubernetesPrefixes kubernetes) {
+        this.kubernetes = kubernetes;
         this.keys = keys;
     }
 
     ObjectResponse of(ByteString key) throws IOException, InterruptedException {
-        KubernetesKey known = KubernetesKey.of(key);
+        KubernetesKey known = kubernetes.parse(key);
         ObjectResponse.Builder response = ObjectResponse.newBuilder()
                 .setResource(known.resource())
                 .setNamespace(known.namespace())

@@ -10,6 +10,10 @@ import io.garboard.encryption.member.MemberEncryption;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.MultiGauge;
+import io.micrometer.core.instrument.Tags;
+import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.ToDoubleFunction;
 
 /** The figures of encryption. None tells anything of a value or a key. */
@@ -54,6 +58,16 @@ public final class EncryptionMeters {
                 "open_epochs",
                 "Epochs whose seeds are unwrapped in this member's memory.",
                 MemberEncryption::unwrappedEpochs);
+    }
+
+    /** Returns what to tell the prefixes that hold Secrets in clear. */
+    public Consumer<List<String>> secretsInClear() {
+        MultiGauge gauge = MultiGauge.builder("garboard_encryption_secrets_in_clear")
+                .description("1 for each prefix that holds Kubernetes Secrets and is not encrypted.")
+                .register(registry);
+        return prefixes -> gauge.register(prefixes.stream()
+                .<MultiGauge.Row<?>>map(prefix -> MultiGauge.Row.of(Tags.of("prefix", prefix), () -> 1))
+                .toList());
     }
 
     /** Adds what is known of the key service. */

@@ -111,6 +111,8 @@ public final class MemberMeters {
                 .map(refusal -> Tags.of(
                         "cause",
                         refusal.cause().text(),
+                        "control_plane",
+                        refusal.controlPlane(),
                         "resource",
                         refusal.resource(),
                         "resource_namespace",

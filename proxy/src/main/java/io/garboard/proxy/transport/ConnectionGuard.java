@@ -16,9 +16,11 @@ import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListener;
 import io.netty.handler.flush.FlushConsolidationHandler;
+import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.SingleThreadEventExecutor;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -72,7 +74,9 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
     private long movedBytes;
     private boolean stalledBefore;
     private boolean closing;
+    private boolean heardBefore;
     private volatile boolean established;
+    private volatile boolean authenticated;
     private volatile long heardNanos = System.nanoTime();
 
     /** Without an answer, or with one that goes on. Written by the event loop. */
@@ -169,12 +173,16 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
         return heardNanos;
     }
 
-    /** Whether it would hardly be missed. Who asks one thing after the other is between two of them most of the time. */
+    /**
+     * Whether it would hardly be missed. A gRPC client reconnects at once, so evicting one only starts a storm, and a client with
+     * a certificate is never evicted.
+     */
     boolean isIdle() {
         OpenStreams open = streams;
+        boolean isGrpc = open != null && rules.service() != FrameService.NONE;
         boolean inUse =
                 (open != null && !open.isNone()) || http1Requests > 0 || System.nanoTime() - heardNanos < BUSY_NANOS;
-        return !established || !inUse;
+        return !established || !(inUse || isGrpc || authenticated);
     }
 
     void closeIfIdle() {
@@ -214,6 +222,10 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object msg) throws Exception {
         heardNanos = System.nanoTime();
+        if (!heardBefore) {
+            heardBefore = true;
+            authenticated = hasCertificate();
+        }
         if (!(msg instanceof ByteBuf bytes)) {
             super.channelRead(ctx, msg);
             return;
@@ -224,6 +236,15 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
             return;
         }
         reader.read(ctx, bytes);
+    }
+
+    private boolean hasCertificate() {
+        SslHandler tls = channel.pipeline().get(SslHandler.class);
+        try {
+            return tls != null && tls.engine().getSession().getPeerCertificates().length > 0;
+        } catch (SSLPeerUnverifiedException e) {
+            return false;
+        }
     }
 
     /** So many requests of HTTP/1.1 are open now. */

@@ -6,6 +6,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,6 +31,13 @@ public final class OpenConnections {
     private final Set<ConnectionGuard> open = ConcurrentHashMap.newKeySet();
     /** Of the connections that have many. */
     private final AtomicInteger streams = new AtomicInteger();
+
+    // Since the last log line.
+    private final AtomicInteger refused = new AtomicInteger();
+    private final AtomicInteger evicted = new AtomicInteger();
+
+    /** Guarded by this. */
+    private long nextLogNanos = System.nanoTime();
 
     public OpenConnections(ConnectionLimits limits) {
         this.limits = limits;
@@ -59,6 +67,7 @@ public final class OpenConnections {
         while (mayMakeRoom && open.size() > limits.maxConnections()) {
             // Again if others have taken the same ones out.
             mayMakeRoom = makeRoom(connection);
+            logDrops();
         }
     }
 
@@ -84,14 +93,13 @@ public final class OpenConnections {
                 .limit(Math.max(1, limits.maxConnections() / EVICTED_PART))
                 .toList();
         if (idle.isEmpty()) {
-            LOG.warn(
-                    "refused a connection: {} are open and busy (--max-connections, or the limit on open files or memory)",
-                    limits.maxConnections());
+            refused.incrementAndGet();
             newest.close();
         }
         for (Idle one : idle) {
             // At once, so that whoever comes next finds another one.
             if (open.remove(one.connection)) {
+                evicted.incrementAndGet();
                 one.connection.closeIfIdle();
             }
         }
@@ -119,5 +127,20 @@ public final class OpenConnections {
     public void check() {
         boolean exceeded = buffers.isExceeded();
         open.forEach(connection -> connection.check(exceeded));
+        logDrops();
+    }
+
+    /** At most once a second. */
+    private synchronized void logDrops() {
+        long nowNanos = System.nanoTime();
+        if (refused.get() + evicted.get() > 0 && nowNanos - nextLogNanos >= 0) {
+            nextLogNanos = nowNanos + TimeUnit.SECONDS.toNanos(1);
+            LOG.warn(
+                    "refused a connection, or closed an unused one, at the limit of {}: raise --max-connections, the memory limit or"
+                            + " the limit on open files: refused={} closed={}",
+                    limits.maxConnections(),
+                    refused.getAndSet(0),
+                    evicted.getAndSet(0));
+        }
     }
 }

@@ -21,7 +21,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** Collects metrics from the member's components. */
 final class RaftMemberMetrics implements MemberMetrics {
@@ -81,11 +80,11 @@ final class RaftMemberMetrics implements MemberMetrics {
             case SLOW_APPLIES -> state.applyDurations().slow();
             case SLOW_READ_INDEXES -> services.proposals().slowReadIndexes();
             case READ_INDEXES_FAILED -> services.proposals().readIndexesFailed();
-            case QUOTA_BYTES -> services.space().quota.quota().limitBytes();
+            case QUOTA_BYTES -> services.space().quota.limitBytes();
             case QUOTA_USED_BYTES -> services.space().quota.usedBytes();
-            case INDEX_HEAP_BYTES -> services.space().memory.limit().usedBytes();
-            case INDEX_HEAP_LIMIT_BYTES -> services.space().memory.limit().limitBytes();
-            case SUGGESTED_MEMORY_BYTES -> services.space().memory.limit().suggestedContainerBytes();
+            case INDEX_HEAP_BYTES -> services.space().memory.usedBytes();
+            case INDEX_HEAP_LIMIT_BYTES -> services.space().memory.limits().limit();
+            case SUGGESTED_MEMORY_BYTES -> services.space().memory.suggestedContainerBytes();
             case CURRENT_REVISION -> state.store().currentRevision();
             case COMPACT_REVISION -> state.store().compactedRevision();
             case COMPACT_KEYS -> mvcc.compactedRows();
@@ -140,12 +139,11 @@ final class RaftMemberMetrics implements MemberMetrics {
 
     @Override
     public List<WriteRefusal> refusals() {
-        return Stream.concat(services.space().quota.refusals().stream(), services.space().memory.refusals().stream())
-                .toList();
+        return services.space().budgets.refusals();
     }
 
     @Override
     public List<PrefixUse> prefixUse() {
-        return services.space().quota.prefixUse();
+        return services.space().budgets.prefixUse();
     }
 }

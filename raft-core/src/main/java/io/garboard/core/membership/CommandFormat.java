@@ -2,6 +2,7 @@ package io.garboard.core.membership;
 
 import com.google.protobuf.MessageLite;
 import io.garboard.core.command.Command;
+import io.garboard.core.encryption.rules.KeyPrefixes;
 import java.util.function.ToIntFunction;
 
 /**
@@ -28,10 +29,19 @@ public record CommandFormat(int known, ToIntFunction<MessageLite> neededBy) {
     /** With the quota's reserve and prefix quotas. */
     public static final int FOURTH = 4;
 
+    /** With wildcards in encrypted prefixes. */
+    public static final int FIFTH = 5;
+
     /** This release's. */
-    public static final CommandFormat CURRENT = new CommandFormat(FOURTH, CommandFormat::formatOf);
+    public static final CommandFormat CURRENT = new CommandFormat(FIFTH, CommandFormat::formatOf);
 
     private static int formatOf(MessageLite entry) {
+        if (entry instanceof Command command
+                && command.hasEncryptionChange()
+                && command.getEncryptionChange().getSecretPrefixesList().stream()
+                        .anyMatch(KeyPrefixes::hasWildcard)) {
+            return FIFTH;
+        }
         if (entry instanceof Command command
                 && (command.hasQuotaAlarm() || command.hasQuotaAlarmClear() || command.hasPrefixQuotas())) {
             return FOURTH;

@@ -46,6 +46,9 @@ public final class KeyRange implements Comparable<KeyRange> {
 
     /** The keys that begin with {@code prefix}, whose last byte is not 0xff. */
     public static KeyRange ofPrefix(ByteString prefix) {
+        if (prefix.isEmpty()) {
+            return ALL;
+        }
         byte[] end = prefix.toByteArray();
         end[end.length - 1]++;
         return new KeyRange(prefix.toByteArray(), end, false);

@@ -5,37 +5,39 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.garboard.core.mvcc.KeyEntry.RevisionList;
 
 /**
- * What one key takes, from the index alone. Every stored version is taken to be as large as the latest.
+ * What one key takes, from the index alone.
  *
- * @param latestBytes its latest version, also if the key is deleted and not compacted yet
- * @param olderBytes its other versions
- * @param newBytes {@code latestBytes} if it was created after a given revision, else 0
- * @param newOlderBytes the part of {@code olderBytes} that was superseded after that revision
+ * @param recent whether its first stored version is after a given revision
+ * @param rowBytes its latest version, also if the key is deleted and not compacted yet. Older ones are taken to be as large
  * @param heapBytes its part of the index
+ * @param historyHeapBytes the part of that which its further revisions take
  */
 public record KeyUsage(
-        ByteString key, long latestBytes, long olderBytes, long newBytes, long newOlderBytes, long heapBytes) {
+        ByteString key,
+        boolean live,
+        boolean recent,
+        long rowBytes,
+        long olderVersions,
+        long heapBytes,
+        long historyHeapBytes) {
+
+    /** The length of a new key's list. */
+    private static final int FIRST_LIST_LENGTH = RevisionList.of(1, 0, false).length;
 
     static KeyUsage of(KeyEntry entry, long sinceRevision) {
         long[] list = entry.revisions();
         int count = RevisionList.count(list);
         long puts = 0;
-        long newPuts = 0;
         for (int i = 0; i < count; i++) {
-            if (!RevisionList.isTombstone(list, i)) {
-                puts++;
-                newPuts += RevisionList.main(list, i) > sinceRevision ? 1 : 0;
-            }
+            puts += RevisionList.isTombstone(list, i) ? 0 : 1;
         }
-        long rowBytes = puts == 0 ? 0 : entry.rowBytes();
-        long older = Math.max(0, puts - 1);
-        boolean isNew = entry.isLive() ? entry.createRevision() > sinceRevision : newPuts == puts;
         return new KeyUsage(
                 UnsafeByteOperations.unsafeWrap(entry.key()),
-                rowBytes,
-                older * rowBytes,
-                isNew ? rowBytes : 0,
-                Math.min(older, newPuts) * rowBytes,
-                entry.heapBytes());
+                entry.isLive(),
+                count > 0 && RevisionList.main(list, 0) > sinceRevision,
+                puts == 0 ? 0 : entry.rowBytes(),
+                Math.max(0, puts - 1),
+                entry.heapBytes(),
+                count > 1 ? (long) Long.BYTES * (list.length - FIRST_LIST_LENGTH) : 0);
     }
 }

@@ -2,6 +2,7 @@ package io.garboard.core.mvcc;
 
 import com.google.protobuf.ByteString;
 import io.garboard.core.error.EtcdError;
+import io.garboard.core.mvcc.KeyEntry.RevisionList;
 import io.garboard.core.mvcc.ReadTxn.CompactedException;
 import io.garboard.core.row.AnswerBuffer;
 import io.garboard.core.row.RowDecryptor;
@@ -431,9 +432,19 @@ public final class MvccStore {
         return index.heapBytes();
     }
 
-    /** Visits every key of the index in order, deleted ones included. Reads no row, but takes long on a large store. */
-    public void visitUsage(long sinceRevision, Consumer<KeyUsage> visitor) {
-        index.published().walk(KeyRange.ALL, false, entry -> {
+    /** How many stored revisions of the key are after {@code revision}. */
+    public int changesSince(ByteString key, long revision) {
+        KeyEntry entry = index.published().find(key.toByteArray());
+        if (entry == null) {
+            return 0;
+        }
+        long[] list = entry.revisions();
+        return RevisionList.count(list) - 1 - RevisionList.find(list, revision);
+    }
+
+    /** Visits every key of the range in order, deleted ones included. Reads no row, but takes long on a large store. */
+    public void visitUsage(KeyRange range, long sinceRevision, Consumer<KeyUsage> visitor) {
+        index.published().walk(range, false, entry -> {
             visitor.accept(KeyUsage.of(entry, sinceRevision));
             return true;
         });

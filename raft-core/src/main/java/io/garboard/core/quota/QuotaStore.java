@@ -1,6 +1,5 @@
 package io.garboard.core.quota;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.garboard.core.alarm.AlarmStore;
 import io.garboard.core.command.Command;
@@ -16,7 +15,6 @@ import io.garboard.etcd.rpc.AlarmType;
 import io.garboard.spi.storage.ReadView;
 import io.garboard.spi.storage.StorageException;
 import java.nio.charset.StandardCharsets;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,25 +62,6 @@ public final class QuotaStore {
 
     public PrefixQuotas prefixQuotas() {
         return state.getPrefixQuotas();
-    }
-
-    public boolean isFull(PrefixQuota quota) {
-        return store.liveBytes(quota.getPrefix()) >= quota.getLimitBytes();
-    }
-
-    /** Whether the command creates a key under a prefix that has reached its quota. */
-    public boolean exceedsPrefixQuota(Command command, Predicate<ByteString> exists) {
-        PrefixQuotas quotas = prefixQuotas();
-        for (int i = 0; i < quotas.getQuotasCount(); i++) {
-            ByteString prefix = quotas.getQuotas(i).getPrefix();
-            if (isFull(quotas.getQuotas(i))
-                    && !Writes.isCompactionClaim(command)
-                    && Writes.anyPut(
-                            command, (key, guarded) -> key.startsWith(prefix) && !guarded && !exists.test(key))) {
-                return true;
-            }
-        }
-        return false;
     }
 
     // ---- apply loop ----

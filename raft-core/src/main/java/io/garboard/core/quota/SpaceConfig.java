@@ -1,6 +1,7 @@
 package io.garboard.core.quota;
 
 import io.garboard.core.command.PrefixQuotas;
+import io.garboard.core.service.KubernetesPrefixes;
 
 /**
  * How a member deals with its limits.

@@ -4,8 +4,10 @@ import com.google.protobuf.ByteString;
 import io.garboard.core.command.Command;
 import io.garboard.core.mvcc.KeyRange;
 import io.garboard.core.mvcc.MvccStore;
+import io.garboard.core.service.KubernetesPrefixes;
 import io.garboard.etcd.rpc.Compare;
 import io.garboard.etcd.rpc.DeleteRangeRequest;
+import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.RequestOp;
 import io.garboard.etcd.rpc.TxnRequest;
 import java.util.List;
@@ -18,11 +20,11 @@ public final class Writes {
     @FunctionalInterface
     interface PutTest {
         /** A put is guarded if it runs only when its key exists. */
-        boolean test(ByteString key, boolean guarded);
+        boolean test(PutRequest put, boolean guarded);
     }
 
     static boolean anyPut(Command command, PutTest test) {
-        return command.hasPut() ? test.test(command.getPut().getKey(), false) : anyPut(command.getTxn(), test);
+        return command.hasPut() ? test.test(command.getPut(), false) : anyPut(command.getTxn(), test);
     }
 
     private static boolean anyPut(TxnRequest txn, PutTest test) {
@@ -34,7 +36,7 @@ public final class Writes {
         for (RequestOp op : branch) {
             ByteString key = op.getRequestPut().getKey();
             if (op.hasRequestPut()
-                    ? test.test(key, conditions.stream().anyMatch(compare -> requiresKey(compare, key)))
+                    ? test.test(op.getRequestPut(), conditions.stream().anyMatch(compare -> requiresKey(compare, key)))
                     : op.hasRequestTxn() && anyPut(op.getRequestTxn(), test)) {
                 return true;
             }
@@ -79,12 +81,7 @@ public final class Writes {
     /** Whether it is no more than kube-apiserver's claim to a compaction, without which no space is ever freed. */
     public static boolean isCompactionClaim(Command command) {
         return !command.hasLeaseGrant()
-                && !anyPut(command, (key, guarded) -> !key.equals(KubernetesPrefixes.COMPACTION_KEY))
+                && !anyPut(command, (put, guarded) -> !put.getKey().equals(KubernetesPrefixes.COMPACTION_KEY))
                 && command.getSerializedSize() <= 1024;
-    }
-
-    /** Whether it writes nothing but leases, etcd's or Kubernetes'. */
-    public static boolean isHeartbeat(Command command, KubernetesPrefixes kubernetes) {
-        return !anyPut(command, (key, guarded) -> !kubernetes.isLease(key));
     }
 }

@@ -9,9 +9,9 @@ import io.garboard.core.command.PrefixQuotas;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.member.state.EtcdVersion;
 import io.garboard.core.membership.CommandFormat;
-import io.garboard.core.quota.KubernetesPrefixes;
 import io.garboard.core.quota.QuotaStore;
 import io.garboard.core.quota.SpaceConfig;
+import io.garboard.core.service.KubernetesPrefixes;
 import io.garboard.core.service.MemberMetric;
 import io.garboard.core.service.PrefixUse;
 import io.garboard.core.service.ResponseCallback;
@@ -174,10 +174,10 @@ class SpaceTest {
     }
 
     @Test
-    void onlyTheResourceThatPiledUpIsRefusedOnEveryMember() throws Exception {
+    void onlyTheNamespaceThatPiledUpIsRefusedOnEveryMember() throws Exception {
         TestMember member = start(3, QUOTA, SpaceConfig.DEFAULT);
         member.put("/other/key", "v");
-        fill(member, i -> REPORTS + (i % 4 == 0 ? "a/" : "b/") + i, 4_000);
+        fill(member, i -> REPORTS + (i % 10 == 0 ? "a/" : "b/") + i, 4_000);
         assertThat(used(member)).isBetween(QUOTA * 99 / 100, QUOTA * 101 / 100);
 
         member.stop();
@@ -185,7 +185,8 @@ class SpaceTest {
         TestMember joined = cluster.join("m4", false);
         TestCluster.awaitServing(joined);
         for (TestMember each : cluster.members) {
-            assertThat(puts(each, REPORTS + "c/new", 1)).isFalse();
+            assertThat(puts(each, REPORTS + "b/new", 1)).isFalse();
+            assertThat(puts(each, REPORTS + "c/" + each.name, 1)).isTrue();
             assertThat(puts(each, "/other/key", 1)).isFalse();
             assertThat(puts(each, REPORTS + "a/0", 4_000)).isTrue();
             assertThat(puts(each, NODE_LEASE, 500)).isTrue();
@@ -193,14 +194,13 @@ class SpaceTest {
             assertThat(grants(each)).isTrue();
             assertThat(each.get().alarms()).hasSize(1);
             assertThat(refusals(each))
-                    .containsExactly(
-                            "quota is reached: refusing new keys of reports.example.com (mostly in namespace b)");
+                    .containsExactly("quota is reached: refusing new keys of reports.example.com in namespace b");
         }
 
         deleteAndCompact(member, REPORTS);
         assertThat(puts(member, "/registry/pods/default/later", 4_000)).isTrue();
         awaitClearing();
-        assertThat(puts(member, REPORTS + "c/new", 1)).isTrue();
+        assertThat(puts(member, REPORTS + "b/new", 1)).isTrue();
         assertThat(puts(member, "/other/key", 1)).isTrue();
     }
 
@@ -243,21 +243,62 @@ class SpaceTest {
     }
 
     @Test
-    void laterOffendersCannotTakeTheRoomOfHeartbeats() throws Exception {
+    void laterOffendersAreStoppedOneByOne() throws Exception {
         TestMember member = start(1, QUOTA, SpaceConfig.DEFAULT);
         fill(member, i -> REPORTS + "a/" + i, 4_000);
         fill(member, i -> REPORTS + "a/0", 4_000);
-        assertThat(used(member)).isBetween(QUOTA * 112 / 100, QUOTA * 117 / 100);
-        assertThat(refusals(member)).singleElement().asString().contains("all writes of reports.example.com");
-
         fill(member, i -> "/registry/secrets/a/" + i, 1_000);
-        assertThat(used(member)).isBetween(QUOTA * 121 / 100, QUOTA * 122 / 100);
-        assertThat(fill(member, i -> NODE_LEASE, 500)).isGreaterThan(50);
-        assertThat(used(member)).isLessThan(QUOTA * 125 / 100);
+
+        assertThat(used(member)).isBetween(QUOTA * 115 / 100, QUOTA * 122 / 100);
+        assertThat(refusals(member))
+                .containsExactly(
+                        "quota is reached: refusing new keys of reports.example.com in namespace a",
+                        "quota is reached: refusing all writes of reports.example.com in namespace a",
+                        "quota is reached: refusing new keys of secrets in namespace a");
+        assertThat(puts(member, "/registry/secrets/b/new", 1_000)).isTrue();
+
         compact(member);
-        assertThat(puts(member, NODE_LEASE, 500)).isTrue();
         Eventually.holds("updates go on again", () -> puts(member, REPORTS + "a/1", 1));
         assertThat(puts(member, REPORTS + "a/new", 1)).isFalse();
+    }
+
+    @Test
+    void aStoreThatIsTooSmallNamesNobodyAndKeepsTheControlPlaneAlive() throws Exception {
+        TestMember member = start(1, QUOTA, SpaceConfig.DEFAULT);
+        fill(member, i -> "/registry/kind" + i % 10 + "/a/" + i, 4_000);
+        fill(member, i -> "/registry/kind" + i % 10 + "/a/" + i % 10, 4_000);
+
+        assertThat(used(member)).isBetween(QUOTA * 124 / 100, QUOTA * 126 / 100);
+        assertThat(refusals(member))
+                .singleElement()
+                .asString()
+                .contains("the store is too small")
+                .doesNotContain("kind");
+        assertThat(grants(member)).isTrue();
+        for (String vital : List.of(
+                NODE_LEASE,
+                "/registry/leases/kube-system/new-leader",
+                "/registry/masterleases/192.0.2.1",
+                "/registry/services/endpoints/default/kubernetes",
+                "/registry/endpointslices/default/kubernetes",
+                "compact_rev_key")) {
+            assertThat(puts(member, vital, 500)).as(vital).isTrue();
+        }
+        assertThat(puts(member, "/registry/services/endpoints/default/web", 5_000))
+                .isFalse();
+    }
+
+    @Test
+    void aLargeResourceThatDoesNotGrowIsNotBlamed() throws Exception {
+        TestMember member = start(1, QUOTA, SpaceConfig.DEFAULT);
+        for (int i = 0; used(member) < QUOTA * 85 / 100; i++) {
+            puts(member, "/registry/secrets/production/" + i, 4_000);
+        }
+        fill(member, i -> "/registry/configmaps/runaway/" + i, 4_000);
+
+        assertThat(refusals(member))
+                .containsExactly("quota is reached: refusing new keys of configmaps in namespace runaway");
+        assertThat(puts(member, "/registry/secrets/production/new", 4_000)).isTrue();
     }
 
     @Test
@@ -337,7 +378,7 @@ class SpaceTest {
         member.commands = CommandFormat.CURRENT;
         cluster.restart(member);
         Eventually.holds("the reserve is in force", () -> puts(member, NODE_LEASE, 10_000));
-        assertThat(puts(member, REPORTS + "a/new", 1)).isFalse();
+        assertThat(fill(member, i -> REPORTS + "a/new" + i, 4_000)).isLessThan(30);
     }
 
     @Test
@@ -353,13 +394,17 @@ class SpaceTest {
 
     @Test
     void controlPlanesWithOtherPrefixesAreKeptApart() throws Exception {
-        KubernetesPrefixes two = new KubernetesPrefixes(List.of(bytes("/clusters/a/"), bytes("/clusters/b/")));
+        KubernetesPrefixes two = KubernetesPrefixes.of(List.of("/clusters/*"));
         TestMember member = start(1, QUOTA, space(25, two, PrefixQuotas.getDefaultInstance(), 1L << 30));
         member.put("/clusters/0", "v");
         fill(member, i -> "/clusters/b/pods/shop/" + i, 4_000);
-        assertThat(refusals(member)).singleElement().asString().contains("pods (mostly in namespace shop)");
+        assertThat(refusals(member))
+                .singleElement()
+                .asString()
+                .endsWith("pods in namespace shop of control plane /clusters/b");
         assertThat(puts(member, "/clusters/a/pods/shop/new", 1)).isTrue();
         assertThat(puts(member, "/clusters/b/secrets/shop/new", 1)).isTrue();
+        assertThat(puts(member, "/clusters/0", 1)).isFalse();
         assertThat(puts(member, NODE_LEASE, 1)).isFalse();
     }
 
@@ -376,10 +421,14 @@ class SpaceTest {
         List<PrefixUse> use = member.get().metrics().prefixUse();
         assertThat(use.get(0).usedBytes()).isBetween(100_000L, 101_000L);
 
+        assertThat(puts(member, events + "a/new", 1)).isFalse();
         member.stop();
         cluster.restart(member);
         assertThat(member.get().metrics().prefixUse()).isEqualTo(use);
-        assertThat(puts(member, events + "a/new", 1)).isFalse();
+        assertThat(fill(member, i -> events + "a/1" + i, 10_000))
+                .as("until it stands out again")
+                .isEqualTo(1);
+        assertThat(puts(member, events + "b/new", 1)).isTrue();
         assertThat(puts(member, events + "a/0", 10_000)).isTrue();
         assertThat(puts(member, "/registry/pods/a/new", 1)).isTrue();
         assertThat(member.get().alarms()).isEmpty();
@@ -391,23 +440,53 @@ class SpaceTest {
     void atTheMemoryLimitTheOffenderIsRefusedFirst() throws Exception {
         TestMember member =
                 start(1, -1, space(25, KubernetesPrefixes.DEFAULT, PrefixQuotas.getDefaultInstance(), 2 << 20));
-        fill(member, i -> REPORTS + "a/" + i, 1);
-        member.stop();
-        cluster.restart(member);
-        assertThat(puts(member, REPORTS + "a/new", 1)).isFalse();
+        int keys = fill(member, i -> REPORTS + "a/" + i, 1);
+
         assertThat(refusals(member))
-                .containsExactly(
-                        "memory limit is reached: refusing new keys of reports.example.com (mostly in namespace a)");
-        assertThat(puts(member, "/other/new", 1)).isFalse();
+                .containsExactly("memory limit is reached: refusing new keys of reports.example.com in namespace a");
+        assertThat(puts(member, "/other/new", 1)).isTrue();
+        assertThat(puts(member, REPORTS + "b/new", 1)).isTrue();
+        assertThat(fill(member, i -> "/registry/kind" + i % 10 + "/a/" + i, 1)).isGreaterThan(keys);
         assertThat(grants(member)).isTrue();
-        assertThat(fill(member, i -> "/registry/pods/a/" + i, 1)).isGreaterThan(100);
-        assertThat(grants(member)).isFalse();
+        assertThat(puts(member, "/registry/masterleases/192.0.2.1", 1)).isTrue();
         assertThat(puts(member, NODE_LEASE, 1)).isTrue();
         assertThat(member.get().alarms()).isEmpty();
 
-        deleteAndCompact(member, REPORTS);
+        for (int digit = 0; digit < 10; digit++) {
+            deleteAndCompact(member, REPORTS + "a/" + digit);
+            deleteAndCompact(member, "/registry/kind" + digit);
+        }
         compact(member);
-        assertThat(puts(member, REPORTS + "a/new", 1)).isTrue();
+        Eventually.holds("it is released", () -> puts(member, REPORTS + "a/new", 1));
+    }
+
+    @Test
+    void aMemberThatStartsBeyondItsMemoryLimitGoesOn() throws Exception {
+        TestMember member = start(1, -1, SpaceConfig.DEFAULT);
+        for (int i = 0; i < 2_000; i++) {
+            puts(member, REPORTS + "a/" + i, 1);
+        }
+        long heapBytes = member.get().metrics().value(MemberMetric.INDEX_HEAP_BYTES);
+        member.stop();
+        // As 130,000 keys in a container of 256 MiB, they take three fifths of what is usable.
+        member.space = space(25, KubernetesPrefixes.DEFAULT, PrefixQuotas.getDefaultInstance(), heapBytes * 2 * 5 / 3);
+        cluster.restart(member);
+
+        assertThat(grants(member)).isTrue();
+        assertThat(fill(member, i -> REPORTS + "a/new" + i, 1)).isGreaterThan(100);
+        assertThat(puts(member, "/registry/pods/a/new", 1)).isTrue();
+    }
+
+    @Test
+    void aFloodOfLeasesIsRefused() throws Exception {
+        TestMember member =
+                start(1, -1, space(25, KubernetesPrefixes.DEFAULT, PrefixQuotas.getDefaultInstance(), 1 << 20));
+        for (int count = 0; grants(member); count++) {
+            assertThat(count).isLessThan(1_000);
+        }
+
+        assertThat(refusals(member)).singleElement().asString().endsWith("etcd leases");
+        assertThat(puts(member, "/registry/pods/a/new", 1)).isTrue();
     }
 
     @Test

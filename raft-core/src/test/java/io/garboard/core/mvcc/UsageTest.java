@@ -93,7 +93,7 @@ class UsageTest {
                                 .sum());
 
         long[] heapBytes = {0};
-        store.visitUsage(0, usage -> heapBytes[0] += usage.heapBytes());
+        store.visitUsage(KeyRange.ALL, 0, usage -> heapBytes[0] += usage.heapBytes());
         assertThat(store.indexHeapBytes()).isEqualTo(heapBytes[0]);
 
         storage.flush().get();

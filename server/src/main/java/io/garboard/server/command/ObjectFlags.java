@@ -1,5 +1,6 @@
 package io.garboard.server.command;
 
+import io.garboard.core.service.KubernetesPrefixes;
 import io.garboard.undelete.cluster.KeyRange;
 import io.garboard.undelete.cluster.LiveCluster;
 import io.garboard.undelete.names.KeyText;
@@ -41,7 +42,7 @@ final class ObjectFlags {
             names = "--etcd-prefix",
             paramLabel = "PREFIX",
             description = "kube-apiserver's --etcd-prefix. Default: /registry.")
-    private String etcdPrefix = "/registry";
+    private String etcdPrefix = KubernetesPrefixes.REGISTRY;
 
     /** Needs the cluster only for the names of custom resources. */
     interface Selector {

@@ -44,9 +44,9 @@ final class ConnectionFlags {
         return new ConnectionLimits(connections, timeoutMillis, oneBytes, allBytes);
     }
 
-    /** A sixth of the heap, at what a connection with TLS takes. */
+    /** Three fifths of the heap, at what a connection with mutual TLS and a watch takes. */
     private static int connectionsByHeap() {
-        return (int) Math.min(CONNECTIONS_MAX, HeapShare.usableBytes() / 6 / (16 << 10));
+        return (int) Math.min(CONNECTIONS_MAX, HeapShare.usableBytes() / 5 * 3 / (20 << 10));
     }
 
     /** Where the system does not say how many files may be open, it is not them that end. */

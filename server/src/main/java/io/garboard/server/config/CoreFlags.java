@@ -14,6 +14,7 @@ import io.garboard.core.member.state.ClusterSettings;
 import io.garboard.core.member.state.MemberConfig;
 import io.garboard.core.node.NodeConfig;
 import io.garboard.core.quota.SpaceConfig;
+import io.garboard.core.service.KubernetesPrefixes;
 import io.garboard.core.storage.BufferLimits;
 import io.garboard.core.storage.Tables;
 import io.garboard.core.task.HeapShare;
@@ -103,6 +104,10 @@ public final class CoreFlags {
     /** What the member calls itself. */
     public String name() {
         return flags.string("name");
+    }
+
+    public KubernetesPrefixes kubernetes() {
+        return space.kubernetes();
     }
 
     /** For a member whose log says who the members are. */

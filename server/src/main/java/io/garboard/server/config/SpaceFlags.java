@@ -2,8 +2,8 @@ package io.garboard.server.config;
 
 import com.google.protobuf.ByteString;
 import io.garboard.core.command.PrefixQuotas;
-import io.garboard.core.quota.KubernetesPrefixes;
 import io.garboard.core.quota.SpaceConfig;
+import io.garboard.core.service.KubernetesPrefixes;
 import io.garboard.server.flags.FlagValues;
 import java.util.List;
 import java.util.Locale;
@@ -25,7 +25,7 @@ final class SpaceFlags {
     static SpaceConfig read(FlagValues flags) throws ConfigException {
         return new SpaceConfig(
                 BoundedFlags.number(flags, "quota-reserve-percent", 0, 50),
-                kubernetes(limited(flags, "kubernetes-prefix")),
+                kubernetes(flags),
                 prefixQuotas(limited(flags, "prefix-quota")),
                 Runtime.getRuntime().maxMemory(),
                 flags.bool("auto-defrag"));
@@ -43,13 +43,9 @@ final class SpaceFlags {
                 .toList();
     }
 
-    /** kube-apiserver adds the slashes that its flag lacks. */
-    private static KubernetesPrefixes kubernetes(List<String> given) {
-        List<ByteString> prefixes = given.stream()
-                .map(prefix -> ByteString.copyFromUtf8(("/" + prefix + "/").replaceAll("/+", "/")))
-                .distinct()
-                .toList();
-        return prefixes.isEmpty() ? KubernetesPrefixes.DEFAULT : new KubernetesPrefixes(prefixes);
+    static KubernetesPrefixes kubernetes(FlagValues flags) throws ConfigException {
+        List<String> given = limited(flags, "kubernetes-prefix");
+        return given.isEmpty() ? KubernetesPrefixes.DEFAULT : KubernetesPrefixes.of(given);
     }
 
     /** Sorted, so that members which list them in another order agree. */

@@ -2,6 +2,7 @@ package io.garboard.server.config;
 
 import io.garboard.client.UpstreamConfig;
 import io.garboard.config.TextFiles;
+import io.garboard.core.service.KubernetesPrefixes;
 import io.garboard.proxy.ProxyConfig;
 import io.garboard.proxy.tls.ClientTlsFiles;
 import io.garboard.proxy.tls.TlsConfig;
@@ -28,6 +29,7 @@ public record UpstreamProxyConfig(
         @Nullable UpstreamConfig successor,
         @Nullable Path pluginDir,
         @Nullable Path encryptionConfig,
+        KubernetesPrefixes kubernetes,
         LoggingConfig logging,
         List<String> warnings) {
 
@@ -51,6 +53,7 @@ public record UpstreamProxyConfig(
                         : cluster(flags, "successor", flags.isExplicit("successor-cert") ? "successor" : "upstream"),
                 flags.path("plugin-dir"),
                 flags.path("encryption-config"),
+                SpaceFlags.kubernetes(flags),
                 LoggingConfig.of(flags),
                 warnings);
     }

@@ -40,6 +40,7 @@ public final class ServerFlags {
             "config-file",
             "version",
             "name",
+            "kubernetes-prefix",
             "listen-client-urls",
             "listen-client-http-urls",
             "max-txn-ops",
@@ -275,7 +276,11 @@ public final class ServerFlags {
                 UINT,
                 "25",
                 "Room above the quota in which Kubernetes goes on, except for the offending resource; 0 gives etcd's behaviour.");
-        flag("kubernetes-prefix", REPEATED, "", "An API server's --etcd-prefix; repeatable. Default: /registry.");
+        flag(
+                "kubernetes-prefix",
+                REPEATED,
+                "",
+                "An API server's --etcd-prefix, for encryption, limits and the console; repeatable. '/*' covers every prefix of one segment. Default: /registry.");
         flag(
                 "prefix-quota",
                 REPEATED,

@@ -7,6 +7,8 @@ import io.garboard.core.error.EtcdError;
 import io.garboard.core.row.RowDecryptor;
 import io.garboard.core.row.RowDecryptor.UnreadableRowException;
 import io.garboard.core.service.EncryptionService;
+import io.garboard.core.service.KubernetesPrefixes;
+import io.garboard.core.service.KvService;
 import io.garboard.core.task.MemberThreads;
 import io.garboard.encryption.config.EncryptionConfig;
 import io.garboard.encryption.config.EncryptionConfigFile;
@@ -64,12 +66,13 @@ final class EncryptionWiring implements AutoCloseable {
     }
 
     /** Reads a configuration, so that a mistake stops the start before anything is opened; null without one. */
-    static @Nullable EncryptionConfig read(@Nullable Path file, KeyServiceCatalog keyServices) throws StartException {
+    static @Nullable EncryptionConfig read(
+            @Nullable Path file, KeyServiceCatalog keyServices, KubernetesPrefixes kubernetes) throws StartException {
         if (file == null) {
             return null;
         }
         try {
-            return new EncryptionConfigFile(keyServices).read(file);
+            return new EncryptionConfigFile(keyServices, kubernetes).read(file);
         } catch (InvalidConfigException e) {
             throw new StartException("--encryption-config: " + e.getMessage(), e);
         }
@@ -100,7 +103,8 @@ final class EncryptionWiring implements AutoCloseable {
         }
         try {
             KeyServiceCatalog catalog = keyServices(server.encryptionConfig(), server.pluginDir());
-            EncryptionConfig config = read(server.encryptionConfig(), catalog);
+            EncryptionConfig config =
+                    read(server.encryptionConfig(), catalog, server.core().kubernetes());
             if (config == null) {
                 throw new IOException(
                         "its values are encrypted: set --encryption-config with " + String.join(" and ", neededKeys));
@@ -121,6 +125,7 @@ final class EncryptionWiring implements AutoCloseable {
             @Nullable EncryptionConfig config,
             KeyServiceCatalog keyServices,
             EncryptionService core,
+            KvService stored,
             MetricsRegistry metrics)
             throws StartException {
         EncryptionMeters meters = new EncryptionMeters(metrics.meters());
@@ -146,6 +151,7 @@ final class EncryptionWiring implements AutoCloseable {
         MemberEncryption encryption =
                 MemberEncryption.start(core, config.settings(), unwrapper, MemberThreads.system());
         meters.bind(encryption, core);
+        encryption.clearSecrets().start(stored, MemberThreads.system(), meters.secretsInClear());
         LOG.info(
                 "encryption: keyService={} prefixes={}",
                 provider,

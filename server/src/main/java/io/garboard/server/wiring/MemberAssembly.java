@@ -5,6 +5,7 @@ import io.garboard.console.ConsoleService;
 import io.garboard.core.member.RaftMember;
 import io.garboard.core.member.state.RemovalListener;
 import io.garboard.core.node.FaultHandler;
+import io.garboard.core.service.KubernetesPrefixes;
 import io.garboard.encryption.config.EncryptionConfig;
 import io.garboard.encryption.config.KeyServiceCatalog;
 import io.garboard.proxy.ProxyServer;
@@ -85,8 +86,9 @@ public final class MemberAssembly implements ServerAssembly {
     private static RunningServer start(MemberStarter starter, RemovalListener removal)
             throws StartException, InterruptedException {
         ServerConfig config = starter.config();
+        KubernetesPrefixes kubernetes = config.core().kubernetes();
         KeyServiceCatalog keyServices = EncryptionWiring.keyServices(config.encryptionConfig(), config.pluginDir());
-        EncryptionConfig encryptionConfig = EncryptionWiring.read(config.encryptionConfig(), keyServices);
+        EncryptionConfig encryptionConfig = EncryptionWiring.read(config.encryptionConfig(), keyServices, kubernetes);
         BackupWiring backup = BackupWiring.open(config.backupConfig(), config.pluginDir());
 
         SelfManagedFlags flags = config.selfManaged();
@@ -96,9 +98,11 @@ public final class MemberAssembly implements ServerAssembly {
         MetricsRegistry metrics = started.metrics();
         ProxyServer proxy = null;
         EncryptionWiring encryption = null;
-        ConsoleService console = new ConsoleService(member, metrics::value, backup::state, InstantSource.system());
+        ConsoleService console =
+                new ConsoleService(member, kubernetes, metrics::value, backup::state, InstantSource.system());
         try {
-            encryption = EncryptionWiring.start(encryptionConfig, keyServices, member.encryption(), metrics);
+            encryption =
+                    EncryptionWiring.start(encryptionConfig, keyServices, member.encryption(), member.kv(), metrics);
             proxy = new ProxyServer(
                     config.proxy().api(),
                     EventLoops.ofProxy(),

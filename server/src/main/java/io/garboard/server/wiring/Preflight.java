@@ -67,7 +67,8 @@ final class Preflight {
     /** A member starts without its key service, but does not become ready. */
     private static void checkEncryption(ServerConfig config) throws StartException, IOException {
         KeyServiceCatalog catalog = EncryptionWiring.keyServices(config.encryptionConfig(), config.pluginDir());
-        EncryptionConfig encryption = EncryptionWiring.read(config.encryptionConfig(), catalog);
+        EncryptionConfig encryption = EncryptionWiring.read(
+                config.encryptionConfig(), catalog, config.core().kubernetes());
         if (encryption == null) {
             return;
         }

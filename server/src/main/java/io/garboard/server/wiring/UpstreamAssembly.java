@@ -47,7 +47,8 @@ public final class UpstreamAssembly implements ProxyProcess.Assembly {
     @Override
     public RunningServer start(UpstreamProxyConfig config) throws StartException, InterruptedException {
         KeyServiceCatalog keyServices = EncryptionWiring.keyServices(config.encryptionConfig(), config.pluginDir());
-        EncryptionConfig encryptionConfig = EncryptionWiring.read(config.encryptionConfig(), keyServices);
+        EncryptionConfig encryptionConfig =
+                EncryptionWiring.read(config.encryptionConfig(), keyServices, config.kubernetes());
         warmUp.await();
         Parts parts = new Parts();
         try {
@@ -71,7 +72,7 @@ public final class UpstreamAssembly implements ProxyProcess.Assembly {
             }
             SharedEncryption shared = parts.add(new SharedEncryption(upstream, config.name(), System::nanoTime));
             EncryptionWiring encryption =
-                    parts.add(EncryptionWiring.start(encryptionConfig, keyServices, shared, metrics));
+                    parts.add(EncryptionWiring.start(encryptionConfig, keyServices, shared, upstream.kv(), metrics));
             Member served = encryption
                     .encryption()
                     .decorate(shared.guarded(

@@ -318,7 +318,6 @@ class ConfigLoaderTest {
                         .space()
                         .kubernetes()
                         .prefixes())
-                .map(prefix -> prefix.toStringUtf8())
                 .containsExactly("/a/", "/b/c/");
     }
 

@@ -1,24 +1,18 @@
 package io.garboard.core.service;
 
-import com.google.protobuf.ByteString;
-import java.nio.charset.StandardCharsets;
 import java.util.Map;
 
 /**
- * What a key stands for. An API server puts objects under {@code /registry/RESOURCE/NAMESPACE/NAME}, those of custom
- * resources under {@code /registry/GROUP/RESOURCE/NAMESPACE/NAME}, and leaves the namespace out where there is none.
+ * What a key stands for; see {@link KubernetesPrefixes#parse}. An API server stores objects under
+ * {@code PREFIX/RESOURCE/NAMESPACE/NAME} and custom resources under {@code PREFIX/GROUP/RESOURCE/NAMESPACE/NAME}.
  *
- * @param resource as kubectl calls it, with its group if the key has one: {@code pods}, {@code certificates.cert-manager.io};
- *     the first part of any other key
+ * @param controlPlane the API server's {@code --etcd-prefix}, such as {@code /registry}; empty for a key outside Kubernetes
+ * @param resource as kubectl names it, with its group if the key has one: {@code pods}, {@code certificates.cert-manager.io};
+ *     the first segment of a key outside Kubernetes
  * @param namespace empty if there is none
  * @param name the rest
  */
-public record KubernetesKey(String resource, String namespace, String name) {
-
-    /** Where keys begin: by default, and on OpenShift. */
-    private static final String[] ROOTS = {"/registry/", "/kubernetes.io/", "/openshift.io/"};
-
-    private static final ByteString ANY = ByteString.copyFromUtf8("any");
+public record KubernetesKey(String controlPlane, String resource, String namespace, String name) {
 
     /** Keys are older than some names. */
     private static final Map<String, String> RENAMED = Map.of(
@@ -28,63 +22,32 @@ public record KubernetesKey(String resource, String namespace, String name) {
             "services/specs", "services",
             "services/endpoints", "endpoints");
 
-    /** Takes any key; bytes that are no text are replaced. */
-    public static KubernetesKey of(ByteString key) {
-        String text = key.toStringUtf8();
-        for (String root : ROOTS) {
-            if (text.startsWith(root)) {
-                return ofObject(text.substring(root.length()));
-            }
-        }
-        int start = text.startsWith("/") ? 1 : 0;
-        int slash = text.indexOf('/', start);
+    static KubernetesKey outside(String key) {
+        int start = key.startsWith("/") ? 1 : 0;
+        int slash = key.indexOf('/', start);
         return slash < 0
-                ? new KubernetesKey("", "", text)
-                : new KubernetesKey(text.substring(start, slash), "", text.substring(slash + 1));
+                ? new KubernetesKey("", "", "", key)
+                : new KubernetesKey("", key.substring(start, slash), "", key.substring(slash + 1));
     }
 
-    /** Takes the part of a key that follows the API server's {@code --etcd-prefix} and its slash. */
-    public static KubernetesKey ofPath(String path) {
-        return ofObject(path);
-    }
-
-    /** What keys that begin so stand for, without a name; {@code prefix} ends with a slash, or is empty. */
-    public static KubernetesKey ofDirectory(ByteString prefix) {
-        KubernetesKey any = of(prefix.concat(ANY));
-        return new KubernetesKey(any.resource, any.namespace, "");
-    }
-
-    private static KubernetesKey ofObject(String path) {
+    static KubernetesKey within(String controlPlane, String path) {
         String resource = firstOf(path);
         String rest = restOf(path);
-        boolean hasGroup = resource.indexOf('.') >= 0;
-        if (hasGroup || resource.equals("services")) {
-            String second = firstOf(rest);
+        if (hasTwoSegments(path)) {
+            resource = resource.contains(".") ? firstOf(rest) + "." + resource : resource + "/" + firstOf(rest);
             rest = restOf(rest);
-            resource = hasGroup ? second + "." + resource : resource + "/" + second;
         }
+        resource = RENAMED.getOrDefault(resource, resource);
         String name = restOf(rest);
         return name.isEmpty()
-                ? new KubernetesKey(RENAMED.getOrDefault(resource, resource), "", rest)
-                : new KubernetesKey(RENAMED.getOrDefault(resource, resource), firstOf(rest), name);
+                ? new KubernetesKey(controlPlane, resource, "", rest)
+                : new KubernetesKey(controlPlane, resource, firstOf(rest), name);
     }
 
-    /** What the keys of all objects of the same resource begin with; the key itself if there is nothing behind
-     * its resource, and the first byte of one without a slash. */
-    public static ByteString resourcePrefix(ByteString key) {
-        String text = key.toString(StandardCharsets.ISO_8859_1);
-        int start = text.startsWith("/") ? 1 : 0;
-        for (String root : ROOTS) {
-            if (text.startsWith(root)) {
-                start = root.length();
-                String resource = firstOf(text.substring(start));
-                if (resource.indexOf('.') >= 0 || resource.equals("services")) {
-                    start += resource.length() + 1;
-                }
-            }
-        }
-        int slash = text.indexOf('/', Math.min(start, text.length()));
-        return slash >= 0 ? key.substring(0, slash + 1) : start > 0 ? key : key.substring(0, Math.min(1, key.size()));
+    /** Whether the resource at the start of this path takes two segments. */
+    static boolean hasTwoSegments(String path) {
+        String first = firstOf(path);
+        return first.contains(".") || first.equals("services");
     }
 
     private static String firstOf(String path) {
@@ -97,9 +60,12 @@ public record KubernetesKey(String resource, String namespace, String name) {
         return slash < 0 ? "" : path.substring(slash + 1);
     }
 
-    /** Whether its values are for nobody's eyes. */
+    public boolean isKubernetes() {
+        return !controlPlane.isEmpty();
+    }
+
+    /** Whether its values must not be shown. Also true for the Secrets of a control plane that no setting names. */
     public boolean isSecret() {
-        // Also where the API server has another --etcd-prefix, which makes the resource a part of the name.
         return ("/" + resource + "/" + namespace + "/" + name).contains("/secrets/");
     }
 }

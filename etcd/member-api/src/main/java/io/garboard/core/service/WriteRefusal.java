@@ -1,13 +1,16 @@
 package io.garboard.core.service;
 
 /**
- * Writes that are being refused for lack of space.
+ * Writes that are being refused for lack of space. If nothing stands out, neither control plane nor resource is named.
  *
- * @param resource as kubectl names it; the prefix for a prefix quota
- * @param namespace the largest contributor; empty if there is none
+ * @param controlPlane its {@code --etcd-prefix}; empty outside Kubernetes
+ * @param resource as kubectl names it; empty for a whole control plane; the prefix if a prefix quota refuses all its new keys
+ * @param namespace empty if the refusal is not limited to one
+ * @param name empty if the refusal is not limited to one object
  * @param updates whether updates are refused too, and not only new keys
  */
-public record WriteRefusal(Cause cause, String resource, String namespace, boolean updates) {
+public record WriteRefusal(
+        Cause cause, String controlPlane, String resource, String namespace, String name, boolean updates) {
 
     public enum Cause {
         QUOTA("quota"),
@@ -25,9 +28,25 @@ public record WriteRefusal(Cause cause, String resource, String namespace, boole
         }
     }
 
+    public boolean namesNobody() {
+        return controlPlane.isEmpty() && resource.isEmpty();
+    }
+
     /** For the log and the console. It contains clients' text. */
     public String text() {
-        return cause.text() + " is reached: refusing " + (updates ? "all writes of " : "new keys of ") + resource
-                + (namespace.isEmpty() ? "" : " (mostly in namespace " + namespace + ")");
+        String refusing = cause.text() + " is reached: refusing " + (updates ? "all writes" : "new keys");
+        if (namesNobody()) {
+            return refusing
+                    + " except the control plane's own, because the store is too small and no resource stands out";
+        }
+        if (resource.isEmpty()) {
+            return refusing + " of control plane " + controlPlane;
+        }
+        return refusing + " of " + resource
+                + (name.isEmpty() ? "" : "/" + name)
+                + (namespace.isEmpty() ? "" : " in namespace " + namespace)
+                + (controlPlane.isEmpty() || controlPlane.equals(KubernetesPrefixes.REGISTRY)
+                        ? ""
+                        : " of control plane " + controlPlane);
     }
 }

@@ -3,6 +3,7 @@ package io.garboard.core.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -29,8 +30,11 @@ class KubernetesKeyTest {
     })
     void keysAreReadAsAnApiServerWritesThem(String key, String resource, String namespace, String name, String prefix) {
         ByteString bytes = ByteString.copyFromUtf8(key);
-        assertThat(KubernetesKey.of(bytes)).isEqualTo(new KubernetesKey(resource, namespace, name));
-        assertThat(KubernetesKey.resourcePrefix(bytes).toStringUtf8()).isEqualTo(prefix);
+        KubernetesPrefixes kubernetes = KubernetesPrefixes.DEFAULT.and("kubernetes.io");
+        assertThat(kubernetes.parse(bytes))
+                .extracting("resource", "namespace", "name")
+                .containsExactly(resource, namespace, name);
+        assertThat(kubernetes.resourcePrefix(bytes).toStringUtf8()).isEqualTo(prefix);
     }
 
     @ParameterizedTest
@@ -41,7 +45,23 @@ class KubernetesKeyTest {
         "'',                      '', ''",
     })
     void whatIsListedIsNamed(String prefix, String resource, String namespace) {
-        assertThat(KubernetesKey.ofDirectory(ByteString.copyFromUtf8(prefix)))
-                .isEqualTo(new KubernetesKey(resource, namespace, ""));
+        assertThat(KubernetesPrefixes.DEFAULT.parseDirectory(ByteString.copyFromUtf8(prefix)))
+                .extracting("resource", "namespace", "name")
+                .containsExactly(resource, namespace, "");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "/*,               /team_a/pods/shop/web,     /team_a, pods",
+        "team_*,           /team_a/pods/shop/web,     /team_a, pods",
+        "team_*,           /other/pods/shop/web,      '', other",
+        "/* /clusters/*/,  /clusters/a/pods/shop/web, /clusters/a, pods",
+        "/,                /pods/shop/web,            /, pods",
+        "/*,               /team_a,                   '', ''",
+    })
+    void theLongestPrefixNamesTheControlPlane(String setting, String key, String controlPlane, String resource) {
+        assertThat(KubernetesPrefixes.of(List.of(setting.split(" ", -1))).parse(ByteString.copyFromUtf8(key)))
+                .extracting("controlPlane", "resource")
+                .containsExactly(controlPlane, resource);
     }
 }

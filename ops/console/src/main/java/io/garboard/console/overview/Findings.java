@@ -107,7 +107,8 @@ final class Findings {
             find(
                     true,
                     "The " + refusal.text(),
-                    "Stop its writer and delete these objects, or raise " + alternative + ".",
+                    (refusal.namesNobody() ? "Raise " : "Stop its writer and delete these objects, or raise ")
+                            + alternative + ".",
                     "garboard space");
         }
     }

@@ -6,6 +6,7 @@ import io.garboard.console.wire.ObjectUsage;
 import io.garboard.console.wire.Usage;
 import io.garboard.core.row.AnswerBuffer;
 import io.garboard.core.service.KubernetesKey;
+import io.garboard.core.service.KubernetesPrefixes;
 import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.etcd.wire.RangeResponse;
 import java.io.IOException;
@@ -41,6 +42,7 @@ final class SpaceCount implements AnswerBuffer {
     private final Map<Group, Totals> groups = new HashMap<>();
     private final PriorityQueue<Top> largest = new PriorityQueue<>(Comparator.comparingLong(Top::bytes));
     private final PriorityQueue<Top> mostWritten = new PriorityQueue<>(Comparator.comparingLong(Top::writes));
+    private final KubernetesPrefixes kubernetes;
     private final StoredRow row = new StoredRow();
     private long rows;
 
@@ -54,6 +56,10 @@ final class SpaceCount implements AnswerBuffer {
     private ByteBuffer room = ByteBuffer.allocate(0);
 
     private boolean hasCopy;
+
+    SpaceCount(KubernetesPrefixes kubernetes) {
+        this.kubernetes = kubernetes;
+    }
 
     @Override
     public ByteBuffer room(int sizeBytes) {
@@ -113,7 +119,7 @@ final class SpaceCount implements AnswerBuffer {
         }
         if (slash != prefixLength || !Arrays.equals(row.key, 0, slash, prefix, 0, slash)) {
             prefix = Arrays.copyOf(row.key, slash);
-            KubernetesKey key = KubernetesKey.of(key());
+            KubernetesKey key = kubernetes.parse(key());
             // Without a name, what stands for the resource is the last part, which the next key need not have.
             prefixLength = key.name().isEmpty() ? -1 : slash;
             Group group = new Group(key.resource(), key.namespace());
@@ -194,11 +200,11 @@ final class SpaceCount implements AnswerBuffer {
         return objects(mostWritten);
     }
 
-    private static List<ObjectUsage> objects(PriorityQueue<Top> top) {
+    private List<ObjectUsage> objects(PriorityQueue<Top> top) {
         return top.stream()
                 .sorted(top.comparator().reversed())
                 .map(object -> {
-                    KubernetesKey key = KubernetesKey.of(object.key);
+                    KubernetesKey key = kubernetes.parse(object.key);
                     return ObjectUsage.newBuilder()
                             .setKey(object.key)
                             .setResource(key.resource())

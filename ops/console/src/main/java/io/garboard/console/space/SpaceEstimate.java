@@ -3,7 +3,7 @@ package io.garboard.console.space;
 import com.google.protobuf.ByteString;
 import io.garboard.console.KeyReader;
 import io.garboard.console.wire.Usage;
-import io.garboard.core.service.KubernetesKey;
+import io.garboard.core.service.KubernetesPrefixes;
 import io.garboard.etcd.wire.RangeResponse;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -22,27 +22,28 @@ final class SpaceEstimate {
     private SpaceEstimate() {}
 
     /** Largest first, and without namespaces. */
-    static List<Usage> of(KeyReader keys) throws IOException, InterruptedException {
+    static List<Usage> of(KeyReader keys, KubernetesPrefixes kubernetes) throws IOException, InterruptedException {
         List<Usage> kinds = new ArrayList<>();
-        ByteString next = firstKey(keys, ByteString.EMPTY);
+        ByteString next = firstKey(keys, kubernetes, ByteString.EMPTY);
         while (!next.isEmpty() && kinds.size() < KINDS_MAX) {
-            ByteString prefix = KubernetesKey.resourcePrefix(next);
+            ByteString prefix = kubernetes.resourcePrefix(next);
             ByteString end = prefix.equals(next) ? KeyReader.after(next) : KeyReader.endOf(prefix);
-            SpaceCount samples = new SpaceCount();
+            SpaceCount samples = new SpaceCount(kubernetes);
             RangeResponse answer = samples.read(
                     keys,
                     KeyReader.from(next).setRangeEnd(end).setLimit(SAMPLES).build());
             if (samples.rows() > 0) {
-                kinds.add(extrapolated(KubernetesKey.of(next).resource(), samples, answer.getCount()));
+                kinds.add(extrapolated(kubernetes.parse(next).resource(), samples, answer.getCount()));
             }
-            next = firstKey(keys, end);
+            next = firstKey(keys, kubernetes, end);
         }
         kinds.sort(Comparator.comparingLong(Usage::getBytes).reversed());
         return kinds;
     }
 
-    private static ByteString firstKey(KeyReader keys, ByteString from) throws IOException, InterruptedException {
-        SpaceCount first = new SpaceCount();
+    private static ByteString firstKey(KeyReader keys, KubernetesPrefixes kubernetes, ByteString from)
+            throws IOException, InterruptedException {
+        SpaceCount first = new SpaceCount(kubernetes);
         first.read(keys, KeyReader.from(from).setLimit(1).setKeysOnly(true).build());
         return first.rows() == 0 ? ByteString.EMPTY : first.lastKey();
     }

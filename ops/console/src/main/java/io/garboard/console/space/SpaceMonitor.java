@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.garboard.console.KeyReader;
 import io.garboard.console.wire.SpaceResponse;
 import io.garboard.console.wire.SpaceSample;
+import io.garboard.core.service.KubernetesPrefixes;
 import io.garboard.core.service.MemberMetric;
 import io.garboard.core.service.MemberMetrics;
 import io.garboard.core.service.WriteRefusal;
@@ -45,6 +46,8 @@ public final class SpaceMonitor {
     private static final int SAMPLES_MAX = 24 * 60;
 
     private final KeyReader keys;
+    private final KubernetesPrefixes kubernetes;
+
     private final MemberMetrics metrics;
     private final InstantSource clock;
     private final ScheduledExecutorService thread;
@@ -57,8 +60,14 @@ public final class SpaceMonitor {
     /** {@code finishedMillis}: 0 for an estimate, which is not fresh. */
     private record Counted(SpaceResponse usage, long beganMillis, long finishedMillis) {}
 
-    public SpaceMonitor(KeyReader keys, MemberMetrics metrics, InstantSource clock, ScheduledExecutorService thread) {
+    public SpaceMonitor(
+            KeyReader keys,
+            KubernetesPrefixes kubernetes,
+            MemberMetrics metrics,
+            InstantSource clock,
+            ScheduledExecutorService thread) {
         this.keys = keys;
+        this.kubernetes = kubernetes;
         this.metrics = metrics;
         this.clock = clock;
         this.thread = thread;
@@ -155,7 +164,7 @@ public final class SpaceMonitor {
         SpaceResponse usage = SpaceResponse.newBuilder()
                 .setRevision(metrics.value(MemberMetric.CURRENT_REVISION))
                 .setEstimated(true)
-                .addAllUsage(SpaceEstimate.of(keys))
+                .addAllUsage(SpaceEstimate.of(keys, kubernetes))
                 .build();
         return new Counted(usage, began, 0);
     }
@@ -164,12 +173,12 @@ public final class SpaceMonitor {
     private Counted count(boolean inSmallSteps) throws IOException, InterruptedException {
         long began = clock.millis();
         long revision = metrics.value(MemberMetric.CURRENT_REVISION);
-        SpaceCount count = new SpaceCount();
+        SpaceCount count = new SpaceCount(kubernetes);
         ByteString next = ByteString.EMPTY;
         boolean more = true;
         while (more) {
             long startNanos = System.nanoTime();
-            SpaceCount page = new SpaceCount();
+            SpaceCount page = new SpaceCount(kubernetes);
             RangeResponse answer =
                     page.read(keys, KeyReader.from(next).setLimit(PAGE_ROWS).build());
             long all = count.rows() + answer.getCount();

@@ -6,6 +6,7 @@ import io.garboard.console.wire.SlowRequest;
 import io.garboard.console.wire.TrafficResponse;
 import io.garboard.core.service.Caller;
 import io.garboard.core.service.KubernetesKey;
+import io.garboard.core.service.KubernetesPrefixes;
 import io.garboard.core.service.RequestContext;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
@@ -46,8 +47,8 @@ public final class TrafficMonitor {
      */
     record Kind(String operation, ByteString place, Caller caller) {
 
-        private Flow named() {
-            KubernetesKey key = KubernetesKey.ofDirectory(place);
+        private Flow named(KubernetesPrefixes kubernetes) {
+            KubernetesKey key = kubernetes.parseDirectory(place);
             return Flow.newBuilder()
                     .setOperation(operation)
                     .setResource(key.resource())
@@ -65,8 +66,8 @@ public final class TrafficMonitor {
     /** A slow request, to be named when somebody asks. */
     private record Slow(long timeMillis, Kind kind, long tookNanos) {
 
-        private SlowRequest named() {
-            Flow flow = kind.named();
+        private SlowRequest named(KubernetesPrefixes kubernetes) {
+            Flow flow = kind.named(kubernetes);
             return SlowRequest.newBuilder()
                     .setTimeMillis(timeMillis)
                     .setOperation(flow.getOperation())
@@ -90,6 +91,7 @@ public final class TrafficMonitor {
         }
     }
 
+    private final KubernetesPrefixes kubernetes;
     private final InstantSource clock;
     private final LongSupplier nanoClock;
     /** Guarded by itself. Newest first. */
@@ -103,7 +105,8 @@ public final class TrafficMonitor {
     private TrafficResponse last = TrafficResponse.getDefaultInstance();
 
     /** @param nanoClock for durations */
-    public TrafficMonitor(InstantSource clock, LongSupplier nanoClock) {
+    public TrafficMonitor(KubernetesPrefixes kubernetes, InstantSource clock, LongSupplier nanoClock) {
+        this.kubernetes = kubernetes;
         this.clock = clock;
         this.nanoClock = nanoClock;
     }
@@ -194,15 +197,17 @@ public final class TrafficMonitor {
         }
         synchronized (slow) {
             return last.toBuilder()
-                    .addAllSlow(slow.stream().map(Slow::named).toList())
+                    .addAllSlow(slow.stream()
+                            .map(request -> request.named(kubernetes))
+                            .toList())
                     .build();
         }
     }
 
-    private static List<Flow> flows(Period period) {
+    private List<Flow> flows(Period period) {
         Map<Flow, Flow.Builder> flows = new HashMap<>();
         period.sums.forEach((kind, sum) -> {
-            Flow named = kind.named();
+            Flow named = kind.named(kubernetes);
             Flow.Builder flow = flows.computeIfAbsent(named, Flow::toBuilder);
             flow.setRequests(flow.getRequests() + sum.requests.sum())
                     .setTotalMicros(flow.getTotalMicros() + TimeUnit.NANOSECONDS.toMicros(sum.nanos.sum()));

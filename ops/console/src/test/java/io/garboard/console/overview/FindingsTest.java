@@ -73,7 +73,8 @@ class FindingsTest {
     void whatIsUrgentComesFirst() {
         findings.look(WELL.toBuilder().setEntriesBehind(20_000).build(), URLS);
         findings.lookAtQuota(810, 1_000);
-        findings.lookAtRefusals(List.of(new WriteRefusal(WriteRefusal.Cause.QUOTA, "pods", "shop", false)), 0);
+        findings.lookAtRefusals(
+                List.of(new WriteRefusal(WriteRefusal.Cause.QUOTA, "/registry", "pods", "shop", "", false)), 0);
         findings.look(MemberOverview.newBuilder().setId("b2").build(), URLS);
         findings.lookAtAlarms(List.of(AlarmMember.newBuilder()
                 .setMemberID(0xa1)
@@ -82,7 +83,7 @@ class FindingsTest {
         assertThat(texts())
                 .containsExactly(
                         "The store uses 81 % of its quota",
-                        "The quota is reached: refusing new keys of pods (mostly in namespace shop)",
+                        "The quota is reached: refusing new keys of pods in namespace shop",
                         "b2 is unreachable",
                         "NOSPACE alarm: writes are refused",
                         "m1 lags: it has not applied 20000 entries of the log");

@@ -8,6 +8,7 @@ import io.garboard.console.KeyReader;
 import io.garboard.console.wire.ObjectUsage;
 import io.garboard.console.wire.Usage;
 import io.garboard.core.service.KubernetesKey;
+import io.garboard.core.service.KubernetesPrefixes;
 import io.garboard.etcd.mvcc.KeyValue;
 import java.nio.ByteBuffer;
 import java.util.Comparator;
@@ -28,7 +29,7 @@ class SpaceCountTest {
         for (long seed = Long.getLong("seed", 1); seed <= Long.getLong("seed", 200); seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             FakeKv kv = randomRows(random);
-            SpaceCount count = new SpaceCount();
+            SpaceCount count = new SpaceCount(KubernetesPrefixes.DEFAULT);
             if (random.nextBoolean()) {
                 readInPages(new KeyReader(kv), 1 + random.nextInt(40), count);
             } else {
@@ -41,7 +42,7 @@ class SpaceCountTest {
             }
             Map<String, List<Long>> sums = new HashMap<>();
             kv.rows.values().forEach(row -> {
-                KubernetesKey key = KubernetesKey.of(row.getKey());
+                KubernetesKey key = KubernetesPrefixes.DEFAULT.parse(row.getKey());
                 sums.merge(
                         key.resource() + " " + key.namespace(),
                         List.of(1L, (long) row.getSerializedSize(), row.getVersion()),
@@ -76,7 +77,7 @@ class SpaceCountTest {
         ByteString next = ByteString.EMPTY;
         boolean more = true;
         while (more) {
-            SpaceCount page = new SpaceCount();
+            SpaceCount page = new SpaceCount(KubernetesPrefixes.DEFAULT);
             more = page.read(keys, KeyReader.from(next).setLimit(pageRows).build())
                     .getMore();
             next = KeyReader.after(page.lastKey());
@@ -104,7 +105,7 @@ class SpaceCountTest {
             kv.put("/registry/events/ns" + i % 7 + "/e" + i, 100, 1);
         }
         kv.put("/registry/nodes/n", 5_000, 100);
-        List<Usage> kinds = SpaceEstimate.of(new KeyReader(kv));
+        List<Usage> kinds = SpaceEstimate.of(new KeyReader(kv), KubernetesPrefixes.DEFAULT);
         assertThat(kinds.stream().map(Usage::getResource)).containsExactly("pods", "events", "nodes");
         assertThat(kinds.stream().map(Usage::getKeys)).containsExactly(1_000L, 1_000L, 1L);
         assertThat(kinds.get(0).getBytes()).isBetween(1_000_000L, 1_060_000L);

@@ -9,6 +9,7 @@ import io.garboard.console.wire.SlowRequest;
 import io.garboard.console.wire.TrafficResponse;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.service.Caller;
+import io.garboard.core.service.KubernetesPrefixes;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
@@ -28,7 +29,8 @@ import org.junit.jupiter.api.Test;
 class TrafficMonitorTest {
 
     private final AtomicLong nanos = new AtomicLong(5);
-    private final TrafficMonitor traffic = new TrafficMonitor(() -> Instant.ofEpochMilli(7), nanos::get);
+    private final TrafficMonitor traffic =
+            new TrafficMonitor(KubernetesPrefixes.DEFAULT, () -> Instant.ofEpochMilli(7), nanos::get);
     private final KvService kv = new MeteredKv(new FakeKv(), traffic);
 
     private static RequestContext by(String name, String address) {

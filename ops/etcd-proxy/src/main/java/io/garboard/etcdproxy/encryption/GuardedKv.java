@@ -68,7 +68,7 @@ final class GuardedKv implements KvService {
     /** Whether the key is configured to be encrypted, and is not yet. */
     private boolean isPending(SharedState now, ByteString key) {
         return configured.match(key)
-                && now.state().getSecretPrefixesList().stream().noneMatch(key::startsWith);
+                && !KeyPrefixes.of(now.state().getSecretPrefixesList()).match(key);
     }
 
     private static boolean puts(TxnRequest txn, Predicate<ByteString> keys) {

@@ -1,7 +1,7 @@
 package io.garboard.etcdproxy.encryption;
 
 import com.google.protobuf.ByteString;
-import io.garboard.core.command.EncryptionState;
+import io.garboard.core.encryption.rules.KeyPrefixes;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.row.Revision;
 import io.garboard.core.service.Answers;
@@ -28,6 +28,7 @@ final class UpstreamRows {
     private static final byte[] CURSOR_START = new byte[Long.BYTES];
 
     private static final int PAGE_ROWS = 200;
+    private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
     private final KvService upstream;
 
@@ -45,7 +46,7 @@ final class UpstreamRows {
         ByteString next = from.length < CURSOR_START.length
                 ? ByteString.EMPTY
                 : ByteString.copyFrom(from, CURSOR_START.length, from.length - CURSOR_START.length);
-        RangeResponse response = nextRows(state.state(), next, Math.min(rowsMax, ROWS_MAX));
+        RangeResponse response = nextRows(Prefix.of(state.state()), next, Math.min(rowsMax, ROWS_MAX), 0);
         if (response == null) {
             return Revision.key(endRevision + 1, 0);
         }
@@ -58,10 +59,7 @@ final class UpstreamRows {
                 break;
             }
         }
-        return ByteString.copyFrom(CURSOR_START)
-                .concat(last)
-                .concat(ByteString.copyFrom(new byte[1]))
-                .toByteArray();
+        return ByteString.copyFrom(CURSOR_START).concat(last).concat(ZERO).toByteArray();
     }
 
     /** Garboard's own keys stay in clear, and another keyring's ciphertext must not be encrypted a second time. */
@@ -81,45 +79,39 @@ final class UpstreamRows {
 
     /** The mod revision of the newest ciphertext, as of {@code revision}, that {@code state} has no key for; 0 if none. */
     long newestUnreadable(SharedState state, Collection<Prefix> prefixes, long revision) throws IOException {
+        KeyPrefixes matcher =
+                KeyPrefixes.of(prefixes.stream().map(Prefix::pattern).toList());
         long newest = 0;
-        for (Prefix prefix : prefixes) {
-            RangeRequest.Builder request = RangeRequest.newBuilder()
-                    .setKey(prefix.start())
-                    .setRangeEnd(prefix.end())
-                    .setRevision(revision)
-                    .setLimit(PAGE_ROWS);
-            RangeResponse page;
-            do {
-                page = Answers.await(callback -> upstream.range(RequestContext.INTERNAL, request.build(), callback));
-                for (ByteString encoded : page.getKvsList()) {
-                    KeyValue row = KeyValue.parseFrom(encoded);
-                    CiphertextHeader header = CiphertextHeader.of(row.getValue());
-                    if (header != null && !state.canDecrypt(row.getKey(), header)) {
-                        newest = Math.max(newest, row.getModRevision());
-                    }
-                    request.setKey(row.getKey().concat(ByteString.copyFrom(new byte[1])));
+        ByteString from = ByteString.EMPTY;
+        RangeResponse page;
+        while ((page = nextRows(prefixes, from, PAGE_ROWS, revision)) != null) {
+            for (ByteString encoded : page.getKvsList()) {
+                KeyValue row = KeyValue.parseFrom(encoded);
+                CiphertextHeader header = CiphertextHeader.of(row.getValue());
+                if (header != null && matcher.match(row.getKey()) && !state.canDecrypt(row.getKey(), header)) {
+                    newest = Math.max(newest, row.getModRevision());
                 }
-            } while (page.getMore());
+                from = row.getKey().concat(ZERO);
+            }
         }
         return newest;
     }
 
-    /** The next page under a current or former prefix; null at the end. */
-    private @Nullable RangeResponse nextRows(EncryptionState state, ByteString from, int rowsMax) throws IOException {
-        for (Prefix prefix : Prefix.of(state)) {
-            if (!prefix.isBefore(from)) {
-                RangeRequest request = RangeRequest.newBuilder()
-                        .setKey(prefix.startFrom(from))
-                        .setRangeEnd(prefix.end())
-                        .setLimit(rowsMax)
-                        .build();
-                RangeResponse response =
-                        Answers.await(callback -> upstream.range(RequestContext.INTERNAL, request, callback));
+    /** The next page that may hold keys under the prefixes; null at the end. Revision 0 is the current one. */
+    private @Nullable RangeResponse nextRows(Collection<Prefix> prefixes, ByteString from, int rowsMax, long revision)
+            throws IOException {
+        RangeRequest.Builder next = Prefix.next(prefixes, from);
+        while (next != null) {
+            RangeRequest request = next.setLimit(rowsMax).setRevision(revision).build();
+            RangeResponse response =
+                    Answers.await(callback -> upstream.range(RequestContext.INTERNAL, request, callback));
+            if (revision == 0) {
                 scannedRevision = response.getHeader().getRevision();
-                if (response.getKvsCount() > 0) {
-                    return response;
-                }
             }
+            if (response.getKvsCount() > 0) {
+                return response;
+            }
+            next = request.getRangeEnd().equals(ZERO) ? null : Prefix.next(prefixes, request.getRangeEnd());
         }
         return null;
     }

@@ -1,21 +1,24 @@
 package io.garboard.undelete.names;
 
-import com.google.common.base.Splitter;
 import com.google.protobuf.ByteString;
 import io.garboard.core.service.KubernetesKey;
+import io.garboard.core.service.KubernetesPrefixes;
 import io.garboard.undelete.cluster.KeyRange;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The keys of one API server. */
 public final class Registry {
-    private static final KubernetesKey OUTSIDE = new KubernetesKey("", "", "");
+    private static final ByteString SLASH = ByteString.copyFromUtf8("/");
+    private static final KubernetesKey OUTSIDE = new KubernetesKey("", "", "", "");
 
+    private final KubernetesPrefixes kubernetes;
     private final ByteString root;
 
     /** @param etcdPrefix kube-apiserver's flag, with or without slashes around it */
     public Registry(String etcdPrefix) {
-        root = ByteString.copyFromUtf8(("/" + etcdPrefix + "/").replaceAll("/+", "/"));
+        kubernetes = KubernetesPrefixes.of(List.of(etcdPrefix));
+        root = ByteString.copyFromUtf8(kubernetes.prefixes().get(0));
     }
 
     public ByteString key(String... segments) {
@@ -33,9 +36,7 @@ public final class Registry {
 
     /** Has empty components if the key is not below the prefix. */
     public KubernetesKey parse(ByteString key) {
-        return key.startsWith(root)
-                ? KubernetesKey.ofPath(key.substring(root.size()).toStringUtf8())
-                : OUTSIDE;
+        return key.startsWith(root) ? kubernetes.parse(key) : OUTSIDE;
     }
 
     /** The directory of a key's resource; null if the key is in none. */
@@ -43,10 +44,10 @@ public final class Registry {
         if (!key.startsWith(root) || !key.isValidUtf8()) {
             return null;
         }
-        List<String> path =
-                Splitter.on('/').splitToList(key.substring(root.size()).toStringUtf8());
-        int depth = path.get(0).contains(".") || path.get(0).equals("services") ? 2 : 1;
-        return path.size() > depth ? String.join("/", path.subList(0, depth)) : null;
+        ByteString directory = kubernetes.resourcePrefix(key);
+        return directory.endsWith(SLASH) && directory.size() > root.size()
+                ? directory.substring(root.size(), directory.size() - 1).toStringUtf8()
+                : null;
     }
 
     /** The name that the commands take: {@code deployments/shop/web}, or else the key. */

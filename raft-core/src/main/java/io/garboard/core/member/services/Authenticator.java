@@ -9,7 +9,6 @@ import io.garboard.core.auth.SimpleTokens;
 import io.garboard.core.command.AuthToken;
 import io.garboard.core.command.Command;
 import io.garboard.core.error.EtcdError;
-import io.garboard.core.member.services.PasswordThread.Outcome;
 import io.garboard.core.member.state.Proposals;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
@@ -60,19 +59,18 @@ final class Authenticator {
             RequestContext context, AuthenticateRequest request, ResponseCallback<AuthenticateResponse> callback) {
         proposals.readIndex(callback, () -> {
             if (authorization.state().isEnabled()) {
-                passwords.guess(
-                        context.caller(), request.getName(), callback, () -> compare(context, request, callback));
+                passwords.execute(context.caller(), callback, () -> compare(context, request, callback));
             } else {
                 callback.fail(EtcdError.AUTH_NOT_ENABLED);
             }
         });
     }
 
-    private Outcome compare(
+    private void compare(
             RequestContext context, AuthenticateRequest request, ResponseCallback<AuthenticateResponse> callback) {
         if (context.isEnded()) {
             callback.fail(EtcdError.REQUEST_CANCELED);
-            return Outcome.NOT_COMPARED;
+            return;
         }
         AuthState state = authorization.state();
         User user = state.users().get(request.getName());
@@ -80,10 +78,9 @@ final class Authenticator {
         byte[] hash = user != null && hasPassword ? user.getPassword().toByteArray() : dummyHash();
         if (!config.passwords().matches(request.getPassword(), hash) || !hasPassword) {
             callback.fail(EtcdError.AUTH_FAILED);
-            return Outcome.WRONG;
+            return;
         }
         issueToken(context, request, state, callback);
-        return Outcome.RIGHT;
     }
 
     private byte[] dummyHash() {

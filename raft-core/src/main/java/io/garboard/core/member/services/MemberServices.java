@@ -67,7 +67,7 @@ public final class MemberServices {
                 space.defragmenter,
                 clientSnapshots,
                 state,
-                space.quota.quota(),
+                space.quota.limitBytes(),
                 statuses -> PeerPoll.askForStatus(network, state.members().members(), self, statuses));
         backup = new RaftBackupService(proposals, state, clientSnapshots, maintenance);
         boolean strict = config.cluster().strictReconfigCheck();
@@ -80,7 +80,7 @@ public final class MemberServices {
                 environment.wallClock(),
                 config.cluster().maxLearners());
         encryption = new RaftEncryptionService(state, proposals, snapshots, space.purge, network, self);
-        passwords = new PasswordThread(environment.threads(), environment.nanoClock());
+        passwords = new PasswordThread(environment.threads());
         auth = new RaftAuthService(config.auth(), proposals, passwords, state, environment.random());
     }
 

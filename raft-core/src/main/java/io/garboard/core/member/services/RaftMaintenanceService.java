@@ -14,7 +14,6 @@ import io.garboard.core.mvcc.MvccStore;
 import io.garboard.core.node.Node;
 import io.garboard.core.node.Node.TransferCallback;
 import io.garboard.core.node.NodeStatus;
-import io.garboard.core.quota.Quota;
 import io.garboard.core.service.MaintenanceService;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
@@ -62,7 +61,7 @@ public final class RaftMaintenanceService implements MaintenanceService {
     private final MemberState state;
     private final MvccStore store;
     private final BufferedStorage storage;
-    private final Quota quota;
+    private final long quotaBytes;
     private final Authorization authorization;
     private final Downgrades downgrades;
     /** Asks the other members. */
@@ -74,7 +73,7 @@ public final class RaftMaintenanceService implements MaintenanceService {
             Defragmenter defragmenter,
             ClientSnapshots snapshots,
             MemberState state,
-            Quota quota,
+            long quotaBytes,
             Consumer<Consumer<Map<Long, StatusResponse>>> otherStatuses) {
         this.proposals = proposals;
         this.reads = reads;
@@ -83,7 +82,7 @@ public final class RaftMaintenanceService implements MaintenanceService {
         this.state = state;
         this.store = state.store();
         this.storage = state.storage();
-        this.quota = quota;
+        this.quotaBytes = quotaBytes;
         this.otherStatuses = otherStatuses;
         this.authorization = state.authorization();
         this.downgrades = new Downgrades(proposals, state.members(), this::header);
@@ -120,7 +119,7 @@ public final class RaftMaintenanceService implements MaintenanceService {
                 .setStorageVersion(clusterVersion.isEmpty() ? EtcdVersion.CLUSTER : clusterVersion)
                 .setDbSize(size.allocatedBytes())
                 .setDbSizeInUse(size.inUseBytes())
-                .setDbSizeQuota(Math.max(0, quota.limitBytes()))
+                .setDbSizeQuota(Math.max(0, quotaBytes))
                 .setLeader(node.leaderId())
                 .setRaftIndex(node.commitIndex())
                 .setRaftTerm(node.term())

@@ -19,7 +19,8 @@ public final class MemberSpace implements AutoCloseable {
     private static final long CLOSE_MILLIS = 60_000;
 
     public final QuotaMonitor quota;
-    public final MemoryMonitor memory;
+    public final MemoryLimit memory;
+    public final Budgets budgets;
     public final WriteAdmission writes;
     public final Defragmenter defragmenter;
     public final DefragTurns turns;
@@ -37,9 +38,9 @@ public final class MemberSpace implements AutoCloseable {
             Scheduler scheduler) {
         reviews = environment.threads().worker("space-review", 1, Integer.MAX_VALUE);
         quota = new QuotaMonitor(config, proposals, state, reviews);
-        memory = new MemoryMonitor(
-                new MemoryLimit(config.space(), state.store(), state.lessor()), reviews, environment.nanoClock());
-        writes = new WriteAdmission(proposals, quota, memory, state);
+        memory = new MemoryLimit(config.space(), state.store(), state.lessor());
+        budgets = new Budgets(config.space(), quota, memory, state, reviews);
+        writes = new WriteAdmission(config.space().kubernetes(), proposals, quota, memory, budgets, state, reviews);
         defragmenter = new Defragmenter(environment.threads(), state.storage());
         turns = new DefragTurns(
                 environment.network(),
@@ -55,7 +56,7 @@ public final class MemberSpace implements AutoCloseable {
     /** On the scheduler. */
     public void tick() {
         quota.tick();
-        memory.tick();
+        budgets.tick();
         writes.retryParked();
         purge.tick();
         if (autoDefrag != null) {

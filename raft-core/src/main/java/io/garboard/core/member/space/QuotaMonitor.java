@@ -1,102 +1,131 @@
 package io.garboard.core.member.space;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.garboard.core.command.Command;
-import io.garboard.core.command.PrefixQuota;
-import io.garboard.core.command.PrefixQuotas;
+import io.garboard.core.command.Offender;
 import io.garboard.core.command.QuotaAlarm;
 import io.garboard.core.command.QuotaAlarmClear;
-import io.garboard.core.command.Restriction;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.member.state.MemberConfig;
 import io.garboard.core.member.state.MemberState;
 import io.garboard.core.member.state.Proposals;
 import io.garboard.core.membership.CommandFormat;
+import io.garboard.core.mvcc.KeyRange;
 import io.garboard.core.node.Leadership;
-import io.garboard.core.quota.Quota;
+import io.garboard.core.quota.GrowthTracker.Review;
+import io.garboard.core.quota.Limits;
 import io.garboard.core.quota.QuotaStore;
-import io.garboard.core.service.PrefixUse;
+import io.garboard.core.quota.SpaceConfig;
 import io.garboard.core.service.ResponseCallback;
-import io.garboard.core.service.WriteRefusal;
 import io.garboard.etcd.rpc.AlarmRequest;
 import io.garboard.etcd.rpc.ResponseHeader;
-import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Raises NOSPACE at the quota, and keeps its restrictions current. As leader it also clears that alarm, and proposes this
+ * Raises NOSPACE at the quota, and replicates the offenders with it. As leader it also clears that alarm, and proposes this
  * member's prefix quotas. Any thread, except {@link #tick}.
  */
-public final class QuotaMonitor {
+public final class QuotaMonitor implements BudgetMonitor.Meter {
 
     private static final Logger LOG = LoggerFactory.getLogger(QuotaMonitor.class);
     private static final long CLEAR_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-    private final Quota quota;
-    private final PrefixQuotas prefixQuotas;
+    private final long limitBytes;
+    private final SpaceConfig config;
     private final long memberId;
     private final Proposals proposals;
     private final MemberState state;
-    private final SharedTask review;
-    private final SharedTask freshReview;
+    private final SharedTask raise;
     private final AtomicBoolean proposing = new AtomicBoolean();
-    private volatile long nextReviewBytes;
-
-    // The fields below are confined to the scheduler.
-
+    /** Confined to the scheduler. */
     private long lastHighNanos;
-    private long compactionReviewed;
-    private List<WriteRefusal> logged = List.of();
 
     QuotaMonitor(MemberConfig config, Proposals proposals, MemberState state, Executor worker) {
-        this.quota = new Quota(
-                config.quotaBytes(),
-                config.space().reservePercent(),
-                config.space().kubernetes());
-        this.prefixQuotas = config.space().prefixQuotas();
+        this.limitBytes = config.quotaBytes();
+        this.config = config.space();
         this.memberId = config.node().memberId();
         this.proposals = proposals;
         this.state = state;
-        this.review = new SharedTask(worker, this::proposeReview);
-        this.freshReview = new SharedTask(worker, this::proposeFreshReview);
-        this.nextReviewBytes = quota.hasReserve() ? quota.limitBytes() : Long.MAX_VALUE;
+        this.raise = new SharedTask(worker, this::proposeAlarm);
         this.lastHighNanos = state.timer().nanoClock().getAsLong();
     }
 
-    public Quota quota() {
-        return quota;
+    /** Negative for none. */
+    public long limitBytes() {
+        return limitBytes;
     }
 
+    @Override
     public long usedBytes() {
         return state.storage().usedBytes();
     }
 
-    /** The storage usage that this command must stay below. */
-    long ceilingBytes(@Nullable QuotaAlarm alarm, Command command) {
-        if (quota.limitBytes() < 0) {
-            return Long.MAX_VALUE;
-        }
-        return alarm == null ? quota.limitBytes() : quota.ceilingBytes(command);
+    @Override
+    public String remedy() {
+        return "--quota-backend-bytes";
     }
 
-    /** During the alarm, the usage at which writes start to wait for {@link #review}. */
-    long nextReviewBytes() {
-        return nextReviewBytes;
+    @Override
+    public boolean isExceeded(long usedBytes, Limits limits) {
+        return state.quotas().alarm() != null;
     }
 
-    /** Raises the alarm or extends its restrictions. Fails with NO_SPACE where there is no reserve. */
-    void review(ResponseCallback<Boolean> callback) {
-        if (quota.hasReserve() && isAgreed()) {
-            review.request(callback);
+    @Override
+    public List<Offender> offenders(Review last) {
+        QuotaAlarm alarm = state.quotas().alarm();
+        return alarm == null ? List.of() : alarm.getOffendersList();
+    }
+
+    @Override
+    public void publish(List<Offender> offenders, ResponseCallback<ResponseHeader> done) {
+        QuotaAlarm raised = state.quotas().alarm();
+        if (raised == null || state.quotas().hasOtherAlarm()) {
+            done.succeed(ResponseHeader.getDefaultInstance());
             return;
         }
-        if (quota.hasReserve() && state.members().commandFormat() == CommandFormat.FIRST) {
+        // A follower may have measured a state that is behind the alarm's, so only the leader releases offenders.
+        Set<Offender> merged =
+                new LinkedHashSet<>(proposals.node().leadership().isLeader() ? List.of() : raised.getOffendersList());
+        merged.addAll(offenders);
+        QuotaAlarm next = withKubernetes(
+                raised.toBuilder().clearRestrictions().clearOffenders().addAllOffenders(merged));
+        if (next.equals(raised)) {
+            done.succeed(ResponseHeader.getDefaultInstance());
+        } else {
+            proposals.propose(
+                    Command.newBuilder()
+                            .setQuotaAlarm(next.toBuilder().clearMemberId())
+                            .build(),
+                    done);
+        }
+    }
+
+    /** A store without Kubernetes keys has no reserve. */
+    private QuotaAlarm withKubernetes(QuotaAlarm.Builder alarm) {
+        List<ByteString> prefixes = config.kubernetes().literalParts();
+        boolean hasKubernetes =
+                prefixes.stream().anyMatch(prefix -> state.store().count(KeyRange.ofPrefix(prefix)) > 0);
+        return alarm.clearKubernetesPrefixes()
+                .addAllKubernetesPrefixes(hasKubernetes ? prefixes : List.of())
+                .build();
+    }
+
+    /** Raises the alarm. Fails with NO_SPACE where there is no reserve. */
+    void raise(ResponseCallback<Boolean> callback) {
+        boolean hasReserve = config.reservePercent() > 0;
+        if (hasReserve && isAgreed()) {
+            raise.request(callback);
+            return;
+        }
+        if (hasReserve && state.members().commandFormat() == CommandFormat.FIRST) {
             // A full store that was just restored would get a plain alarm, which never clears.
             LOG.warn(
                     "quota exceeded, refusing all puts until every member has reported its release: start all members");
@@ -104,7 +133,7 @@ public final class QuotaMonitor {
             return;
         }
         if (!proposing.get()) {
-            LOG.warn("quota exceeded, raising alarm NOSPACE: quotaBytes={}", quota.limitBytes());
+            LOG.warn("quota exceeded, raising alarm NOSPACE: quotaBytes={}", limitBytes);
         }
         proposeIfIdle(Command.newBuilder().setAlarm(QuotaStore.noSpace(AlarmRequest.AlarmAction.ACTIVATE, memberId)));
         callback.fail(EtcdError.NO_SPACE);
@@ -114,89 +143,39 @@ public final class QuotaMonitor {
         return state.members().commandFormat() >= CommandFormat.FOURTH;
     }
 
-    private void proposeReview(ResponseCallback<ResponseHeader> done) {
+    private void proposeAlarm(ResponseCallback<ResponseHeader> done) {
         if (state.quotas().hasOtherAlarm()) {
             done.fail(EtcdError.NO_SPACE);
-            return;
-        }
-        long usedBytes = usedBytes();
-        QuotaAlarm raised = state.quotas().alarm();
-        QuotaAlarm alarm = raised;
-        if (alarm == null) {
-            LOG.warn("quota exceeded, raising alarm NOSPACE: quotaBytes={}", quota.limitBytes());
-            alarm = QuotaAlarm.newBuilder()
-                    .setMemberId(memberId)
-                    .setRevision(state.store().currentRevision())
-                    .build();
-        }
-        QuotaAlarm reviewed = quota.review(alarm, state.store());
-        ResponseCallback<ResponseHeader> applied = done.then(header -> {
-            nextReviewBytes = reviewAfter(usedBytes);
-            done.succeed(header);
-        });
-        if (reviewed.equals(raised)) {
-            applied.succeed(ResponseHeader.getDefaultInstance());
-        } else {
-            proposals.propose(Command.newBuilder().setQuotaAlarm(reviewed).build(), applied);
-        }
-    }
-
-    private long reviewAfter(long usedBytes) {
-        return Math.max(usedBytes, quota.limitBytes()) + quota.reviewStepBytes();
-    }
-
-    /** A compaction may have removed what a restriction was for. */
-    private void proposeFreshReview(ResponseCallback<ResponseHeader> done) {
-        QuotaAlarm raised = state.quotas().alarm();
-        if (raised == null || quota.isRelieved(usedBytes())) {
+        } else if (state.quotas().alarm() != null) {
             done.succeed(ResponseHeader.getDefaultInstance());
-            return;
+        } else {
+            LOG.warn("quota exceeded, raising alarm NOSPACE: quotaBytes={}", limitBytes);
+            QuotaAlarm alarm = withKubernetes(QuotaAlarm.newBuilder()
+                    .setMemberId(memberId)
+                    .setRevision(state.store().currentRevision()));
+            proposals.propose(Command.newBuilder().setQuotaAlarm(alarm).build(), done);
         }
-        QuotaAlarm reviewed = quota.review(
-                raised.toBuilder().clearMemberId().clearRestrictions().build(), state.store());
-        if (usedBytes() < quota.limitBytes()) {
-            // Below the quota there is no new offender, only a largest resource.
-            List<Restriction> lasting = reviewed.getRestrictionsList().stream()
-                    .filter(now -> raised.getRestrictionsList().stream()
-                            .anyMatch(before -> before.getPrefix().equals(now.getPrefix())))
-                    .toList();
-            reviewed = reviewed.toBuilder()
-                    .clearRestrictions()
-                    .addAllRestrictions(lasting)
-                    .build();
-        }
-        proposals.propose(Command.newBuilder().setQuotaAlarm(reviewed).build(), done);
     }
 
     /** On the scheduler. */
     void tick() {
         long nowNanos = state.timer().nanoClock().getAsLong();
         long usedBytes = usedBytes();
-        boolean raised = state.quotas().alarm() != null;
-        if (!raised || !quota.isRelieved(usedBytes)) {
+        if (state.quotas().alarm() == null || (limitBytes >= 0 && usedBytes >= limitBytes * 0.9)) {
             lastHighNanos = nowNanos;
         }
-        if (quota.hasReserve() && reviewAfter(usedBytes) < nextReviewBytes) {
-            nextReviewBytes = reviewAfter(usedBytes);
-        }
-        logChanges();
         Leadership leadership = proposals.node().leadership();
         if (!leadership.isLeader() || !isAgreed()) {
             return;
         }
-        long compacted = state.store().finishedCompactRevision();
-        if (!state.quotas().prefixQuotas().equals(prefixQuotas)) {
-            proposeIfIdle(Command.newBuilder().setPrefixQuotas(prefixQuotas).setOnlyInTerm(leadership.term()));
-        } else if (nowNanos - lastHighNanos >= CLEAR_NANOS && quota.reservePercent() > 0) {
-            LOG.info("clearing alarm NOSPACE: usedBytes={} quotaBytes={}", usedBytes, quota.limitBytes());
+        if (!state.quotas().prefixQuotas().equals(config.prefixQuotas())) {
+            proposeIfIdle(
+                    Command.newBuilder().setPrefixQuotas(config.prefixQuotas()).setOnlyInTerm(leadership.term()));
+        } else if (nowNanos - lastHighNanos >= CLEAR_NANOS && config.reservePercent() > 0) {
+            LOG.info("clearing alarm NOSPACE: usedBytes={} quotaBytes={}", usedBytes, limitBytes);
             proposeIfIdle(Command.newBuilder()
                     .setQuotaAlarmClear(QuotaAlarmClear.getDefaultInstance())
                     .setOnlyInTerm(leadership.term()));
-        } else if (compacted != compactionReviewed) {
-            compactionReviewed = compacted;
-            if (raised && quota.hasReserve()) {
-                freshReview.request(ResponseCallback.ignore());
-            }
         }
     }
 
@@ -215,44 +194,5 @@ public final class QuotaMonitor {
                 }
             });
         }
-    }
-
-    private void logChanges() {
-        List<WriteRefusal> refusals = refusals();
-        for (WriteRefusal refusal : refusals) {
-            if (!logged.contains(refusal)) {
-                LOG.warn("{}. Delete what is not needed; see garboard space", refusal.text());
-            }
-        }
-        logged = refusals;
-    }
-
-    public List<WriteRefusal> refusals() {
-        List<WriteRefusal> refusals = new ArrayList<>();
-        QuotaAlarm alarm = state.quotas().alarm();
-        if (alarm != null) {
-            alarm.getRestrictionsList()
-                    .forEach(restriction -> refusals.add(refusal(WriteRefusal.Cause.QUOTA, restriction)));
-        }
-        for (PrefixQuota prefix : state.quotas().prefixQuotas().getQuotasList()) {
-            if (state.quotas().isFull(prefix)) {
-                refusals.add(new WriteRefusal(
-                        WriteRefusal.Cause.PREFIX_QUOTA, prefix.getPrefix().toStringUtf8(), "", false));
-            }
-        }
-        return refusals;
-    }
-
-    static WriteRefusal refusal(WriteRefusal.Cause cause, Restriction restriction) {
-        return new WriteRefusal(cause, restriction.getResource(), restriction.getNamespace(), restriction.getUpdates());
-    }
-
-    public List<PrefixUse> prefixUse() {
-        return state.quotas().prefixQuotas().getQuotasList().stream()
-                .map(prefix -> new PrefixUse(
-                        prefix.getPrefix().toStringUtf8(),
-                        state.store().liveBytes(prefix.getPrefix()),
-                        prefix.getLimitBytes()))
-                .toList();
     }
 }

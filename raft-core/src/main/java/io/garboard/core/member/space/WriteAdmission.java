@@ -5,22 +5,28 @@ import com.google.protobuf.MessageLite;
 import io.garboard.core.auth.Authorization;
 import io.garboard.core.command.Command;
 import io.garboard.core.command.QuotaAlarm;
-import io.garboard.core.command.Restriction;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.member.state.MemberState;
 import io.garboard.core.member.state.Proposals;
 import io.garboard.core.mvcc.KeyRange;
 import io.garboard.core.mvcc.MvccStore;
+import io.garboard.core.quota.Admission;
+import io.garboard.core.quota.Budget;
+import io.garboard.core.quota.HeapRoom;
+import io.garboard.core.quota.MemoryLimit;
 import io.garboard.core.quota.QuotaRules;
 import io.garboard.core.quota.QuotaStore;
 import io.garboard.core.quota.WriteCost;
+import io.garboard.core.service.KubernetesPrefixes;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
+import io.garboard.etcd.rpc.ResponseHeader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -33,7 +39,10 @@ public final class WriteAdmission {
 
     private final Proposals proposals;
     private final QuotaMonitor quota;
-    private final MemoryMonitor memory;
+    private final MemoryLimit memory;
+    private final Budgets budgets;
+    private final KubernetesPrefixes kubernetes;
+    private final SharedTask collection;
     private final QuotaStore quotas;
     private final MvccStore store;
     private final Authorization authorization;
@@ -44,7 +53,20 @@ public final class WriteAdmission {
     /** Writes that fit only if those in flight turn out to take less than their cost. */
     private final Queue<Write<?>> parked = new ConcurrentLinkedQueue<>();
 
-    WriteAdmission(Proposals proposals, QuotaMonitor quota, MemoryMonitor memory, MemberState state) {
+    WriteAdmission(
+            KubernetesPrefixes kubernetes,
+            Proposals proposals,
+            QuotaMonitor quota,
+            MemoryLimit memory,
+            Budgets budgets,
+            MemberState state,
+            Executor worker) {
+        this.kubernetes = kubernetes;
+        this.budgets = budgets;
+        this.collection = new SharedTask(worker, done -> {
+            HeapRoom.collect();
+            done.succeed(ResponseHeader.getDefaultInstance());
+        });
         this.proposals = proposals;
         this.quota = quota;
         this.memory = memory;
@@ -58,7 +80,7 @@ public final class WriteAdmission {
 
     /** For a put, deletion, transaction or lease grant. */
     public <T extends MessageLite> void propose(RequestContext context, Command command, ResponseCallback<T> callback) {
-        long deletionBytes = memory.limit().deletionBytes(command);
+        long deletionBytes = memory.deletionBytes(command);
         if (deletionBytes == 0) {
             admit(context, command, callback);
             return;
@@ -70,11 +92,12 @@ public final class WriteAdmission {
                 callback.fail(Objects.requireNonNullElse(forbidden(context, command), EtcdError.DELETION_TOO_LARGE));
             }
         });
-        if (forbidden(context, command) != null
-                || deletionBytes > memory.limit().deletionRoomBytes(clientBytes.getAsLong())) {
+        if (forbidden(context, command) != null || deletionBytes > memory.deletionRoomBytes(clientBytes.getAsLong())) {
             decision.succeed(false);
+        } else if (HeapRoom.has(deletionBytes)) {
+            decision.succeed(true);
         } else {
-            memory.measure(deletionBytes, decision);
+            collection.request(decision.map(collected -> HeapRoom.has(deletionBytes)));
         }
     }
 
@@ -106,7 +129,7 @@ public final class WriteAdmission {
     }
 
     /** A write under admission, and the callback of its proposal. */
-    private final class Write<T extends MessageLite> implements ResponseCallback<T> {
+    private final class Write<T extends MessageLite> implements ResponseCallback<T>, Admission.Keys {
         private final RequestContext context;
         private final Command command;
         private final WriteCost cost;
@@ -126,26 +149,57 @@ public final class WriteAdmission {
             long storageAhead = storageInFlight.get();
             long heapAhead = heapInFlight.get();
             QuotaAlarm alarm = quotas.alarm();
-            long usedBytes = quota.usedBytes();
-            long roomBytes = quota.ceilingBytes(alarm, command) - usedBytes - cost.storageBytes();
-            long heapBytes = memory.limit().usedBytes();
-            if ((alarm != null && QuotaRules.refuses(alarm, command, this::exists))
-                    || quotas.exceedsPrefixQuota(command, this::exists)) {
-                refuseOnceCaughtUp();
-            } else if (roomBytes <= 0 && alarm != null) {
-                callback.fail(EtcdError.NO_SPACE);
-            } else if (roomBytes <= 0 || (alarm != null && usedBytes >= quota.nextReviewBytes())) {
-                quota.review(callback.then(reviewed -> admit()));
-            } else if (heapBytes < memory.limit().limitBytes() || fitsAtMemoryLimit()) {
-                long storageGap = alarm == null ? roomBytes : Math.min(roomBytes, quota.nextReviewBytes() - usedBytes);
-                boolean fits =
-                        storageAhead < storageGap && heapAhead < memory.limit().nextLimitBytes(heapBytes) - heapBytes;
-                proposeOrPark(fits || storageAhead == 0);
+            long usedBytes = budgets.storage.usedBytes();
+            long heapBytes = budgets.heap.usedBytes();
+            long roomBytes = alarm != null || quota.limitBytes() < 0
+                    ? Long.MAX_VALUE
+                    : quota.limitBytes() - usedBytes - cost.storageBytes();
+
+            if (roomBytes <= 0) {
+                quota.raise(callback.then(raised -> admit()));
+                return;
             }
+            if (!passes(budgets.storage, usedBytes, cost.storageBytes())
+                    || !passes(budgets.heap, heapBytes, cost.heapBytes())) {
+                return;
+            }
+            for (BudgetMonitor prefix : budgets.prefixes()) {
+                if (!passes(prefix, prefix.usedBytes(), 0)) {
+                    return;
+                }
+            }
+            if (alarm != null && QuotaRules.refuses(alarm, command, this::exists)) {
+                // The apply loop would refuse it too.
+                refuseOnceCaughtUp();
+                return;
+            }
+            boolean fits = storageAhead < Math.min(roomBytes, budgets.storage.bytesUntilReview(usedBytes))
+                    && heapAhead < budgets.heap.bytesUntilReview(heapBytes);
+            proposeOrPark(fits || storageAhead == 0);
+        }
+
+        /** If false, the write has been refused or its admission will be retried. */
+        private boolean passes(BudgetMonitor monitor, long usedBytes, long costBytes) {
+            if (monitor.bytesUntilReview(usedBytes) == 0) {
+                monitor.review(callback.then(reviewed -> admit()));
+                return false;
+            }
+            Budget budget = monitor.exceeded(usedBytes, costBytes);
+            if (budget != null && Admission.refuses(budget, command, kubernetes, this)) {
+                refuseOnceCaughtUp();
+                return false;
+            }
+            return true;
+        }
+
+        @Override
+        public int changesSince(ByteString key, long revision) {
+            return store.changesSince(key, revision);
         }
 
         /** The error must not tell a caller without permission whether a key exists. */
-        private boolean exists(ByteString key) {
+        @Override
+        public boolean exists(ByteString key) {
             return store.count(KeyRange.single(key.toByteArray())) > 0 && forbidden(context, command) == null;
         }
 
@@ -157,20 +211,6 @@ public final class WriteAdmission {
                 caughtUp = true;
                 proposals.readIndex(callback, this::admit);
             }
-        }
-
-        /** If false, the write has been rejected or its admission will be retried. */
-        private boolean fitsAtMemoryLimit() {
-            Restriction offender = memory.offender();
-            if (offender == null) {
-                memory.review(callback.then(reviewed -> admit()));
-                return false;
-            }
-            boolean refused = memory.limit().refuses(command, offender, this::exists);
-            if (refused) {
-                callback.fail(EtcdError.NO_SPACE);
-            }
-            return !refused;
         }
 
         private void proposeOrPark(boolean fits) {

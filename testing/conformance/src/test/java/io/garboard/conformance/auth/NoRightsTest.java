@@ -92,7 +92,7 @@ class NoRightsTest {
                 .flatMap(Collection::stream)
                 // Watches have a way of their own below; LeaseKeepAlive is one of AuthTest's.
                 .filter(method -> method.getType() != MethodType.BIDI_STREAMING)
-                // Whoever guesses passwords waits longer and longer.
+                // It needs no token.
                 .filter(method -> !method.equals(AuthGrpc.getAuthenticateMethod()))
                 .toList();
     }

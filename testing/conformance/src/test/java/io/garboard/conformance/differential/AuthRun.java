@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
-import io.garboard.conformance.harness.EtcdClient;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.etcd.auth.UserAddOptions;
 import io.garboard.etcd.rpc.AuthGrpc;
@@ -24,8 +23,6 @@ import io.grpc.Status;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.UnknownHostException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.EnumMap;
@@ -58,7 +55,7 @@ final class AuthRun implements AutoCloseable {
     private final Side other;
     private final Map<String, Tokens> tokens = new HashMap<>();
     private final Deque<String> recent = new ArrayDeque<>();
-    private int logins;
+
     /** What users other than root were answered, since a run in which nobody may do anything shows nothing. */
     private final Map<Status.Code, Integer> answers = new EnumMap<>(Status.Code.class);
 
@@ -141,19 +138,11 @@ final class AuthRun implements AutoCloseable {
                         .anyMatch(part -> part instanceof Message inner && hasEmptySpan(inner));
     }
 
-    /** From an address of its own each time: who guesses wrong, as many do here, has to wait before the next guess. */
     private void login(String user) {
         Call<?, ?> call = Call.of(AuthGrpc.getAuthenticateMethod(), users.login(user));
         remember(call.toString());
-        Outcomes outcomes;
-        logins++;
-        byte[] address = {127, (byte) (logins >> 16), (byte) (logins >> 8), (byte) logins};
-        try (EtcdClient stranger = EtcdClient.from(
-                InetAddress.getByAddress(address), other.server().clientPort())) {
-            outcomes = new Outcomes(call.on(etcd.client().channel()), call.on(stranger.channel()));
-        } catch (UnknownHostException e) {
-            throw new AssertionError(e);
-        }
+        Outcomes outcomes = new Outcomes(
+                call.on(etcd.client().channel()), call.on(other.client().channel()));
         if (outcomes.etcd.response() instanceof AuthenticateResponse first
                 && outcomes.other.response() instanceof AuthenticateResponse second) {
             tokens.put(user, new Tokens(first.getToken(), second.getToken()));

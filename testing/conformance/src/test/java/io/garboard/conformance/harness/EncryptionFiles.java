@@ -21,13 +21,13 @@ public final class EncryptionFiles {
         return directory.resolve("kek");
     }
 
-    /** Writes the configuration, with more lines at its end. */
+    /** Writes the configuration, with more lines at its end. No prefixes stand for the default. */
     public void configure(List<String> prefixes, String... moreLines) throws IOException {
         String list = prefixes.stream().map(prefix -> "'" + prefix + "'").collect(Collectors.joining(", "));
         Files.writeString(
                 directory.resolve("encryption.yaml"),
-                "keyService:\n  provider: local\n  keyFile: " + keyFile() + "\nprefixes: [" + list + "]\n"
-                        + String.join("\n", moreLines) + "\n");
+                "keyService:\n  provider: local\n  keyFile: " + keyFile() + "\n"
+                        + (list.isEmpty() ? "" : "prefixes: [" + list + "]\n") + String.join("\n", moreLines) + "\n");
     }
 
     /** What a server needs to use it. */

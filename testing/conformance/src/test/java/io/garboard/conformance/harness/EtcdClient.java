@@ -7,7 +7,6 @@ import io.garboard.etcd.rpc.KVGrpc;
 import io.garboard.etcd.rpc.LeaseGrpc;
 import io.garboard.etcd.rpc.MaintenanceGrpc;
 import io.garboard.etcd.rpc.WatchGrpc;
-import io.grpc.Attributes;
 import io.grpc.ChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.TlsChannelCredentials;
@@ -15,9 +14,6 @@ import io.grpc.netty.NettyChannelBuilder;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.SocketAddress;
 import java.util.concurrent.TimeUnit;
 
 /** One connection with stubs of the generated classes. Thread-safe. Every unary call has a deadline. */
@@ -32,16 +28,6 @@ public final class EtcdClient implements AutoCloseable {
 
     private EtcdClient(NettyChannelBuilder builder) {
         channel = builder.build();
-    }
-
-    /** Calls from another of this machine's own addresses, as somebody else would. */
-    public static EtcdClient from(InetAddress address, int port) {
-        return new EtcdClient(builder(port).localSocketPicker(new NettyChannelBuilder.LocalSocketPicker() {
-            @Override
-            public SocketAddress createSocketAddress(SocketAddress remote, Attributes attributes) {
-                return new InetSocketAddress(address, 0);
-            }
-        }));
     }
 
     /** Over mutual TLS, with the certificate that was signed for {@code name}. */

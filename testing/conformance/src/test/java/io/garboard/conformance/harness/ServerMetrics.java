@@ -13,12 +13,15 @@ public record ServerMetrics(ServerProcess server) {
 
     private static final HttpClient HTTP = HttpClient.newHttpClient();
 
-    /** The value of one that has no labels. */
-    public double value(String name) throws IOException, InterruptedException {
+    public String text() throws IOException, InterruptedException {
         HttpRequest request = HttpRequest.newBuilder(URI.create(server.endpoint() + "/metrics"))
                 .build();
-        String metrics =
-                HTTP.send(request, HttpResponse.BodyHandlers.ofString()).body();
+        return HTTP.send(request, HttpResponse.BodyHandlers.ofString()).body();
+    }
+
+    /** The value of one that has no labels. */
+    public double value(String name) throws IOException, InterruptedException {
+        String metrics = text();
         Matcher value = Pattern.compile("\n" + name + " (\\S+)").matcher(metrics);
         if (!value.find()) {
             throw new IOException("there is no " + name + " in " + metrics);

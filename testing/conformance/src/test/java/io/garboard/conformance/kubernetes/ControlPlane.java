@@ -23,6 +23,7 @@ import java.security.cert.CertificateFactory;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLContext;
@@ -33,6 +34,8 @@ import javax.net.ssl.TrustManagerFactory;
  * those that are made up. {@link #close} ends them.
  */
 final class ControlPlane implements AutoCloseable {
+
+    static final String ADVERTISED = "192.0.2.1";
 
     private static final Duration PATIENCE = Duration.ofMinutes(3);
     private static final String TOKEN = "admin";
@@ -45,6 +48,7 @@ final class ControlPlane implements AutoCloseable {
     private final Certificates certificates;
     private final String url = "https://127.0.0.1:" + ServerProcess.somePort();
     private final List<Process> processes = new ArrayList<>();
+    private final List<List<String>> commands = new ArrayList<>();
     private final HttpClient client;
     private List<String> apiServerFlags = List.of();
     private boolean electsLeaders;
@@ -83,11 +87,15 @@ final class ControlPlane implements AutoCloseable {
         return start(new ControlPlane(directory, certificates), storeUrls);
     }
 
-    /** The same with leader elections, and a compaction every ten seconds instead of every five minutes. */
-    static ControlPlane startWithElections(Path directory, Certificates certificates, List<String> storeUrls)
+    /** The same with leader elections, and a compaction every ten seconds unless {@code -DdefaultCompaction=true}. */
+    static ControlPlane startWithElections(
+            Path directory, Certificates certificates, List<String> storeUrls, String... apiServerFlags)
             throws Exception {
         ControlPlane made = new ControlPlane(directory, certificates);
-        made.apiServerFlags = List.of("--etcd-compaction-interval=10s");
+        made.apiServerFlags = new ArrayList<>(List.of(apiServerFlags));
+        if (!Boolean.getBoolean("defaultCompaction")) {
+            made.apiServerFlags.add("--etcd-compaction-interval=10s");
+        }
         made.electsLeaders = true;
         return start(made, storeUrls);
     }
@@ -115,7 +123,8 @@ final class ControlPlane implements AutoCloseable {
                 "--etcd-certfile=" + certificate,
                 "--etcd-keyfile=" + key,
                 "--bind-address=127.0.0.1",
-                "--advertise-address=127.0.0.1",
+                // Only written into objects. The endpoint reconciler refuses loopback.
+                "--advertise-address=" + ADVERTISED,
                 "--secure-port=" + URI.create(url).getPort(),
                 "--tls-cert-file=" + certificate,
                 "--tls-private-key-file=" + key,
@@ -125,7 +134,6 @@ final class ControlPlane implements AutoCloseable {
                 "--service-account-signing-key-file=" + key,
                 "--service-account-key-file=" + certificate,
                 "--service-cluster-ip-range=10.0.0.0/16",
-                "--endpoint-reconciler-type=none",
                 "--disable-admission-plugins=TaintNodesByCondition");
         Await.until(PATIENCE, this::logs, this::isReady);
         Path config = Files.writeString(directory.resolve("kubeconfig"), kubeconfig(authority));
@@ -174,13 +182,30 @@ final class ControlPlane implements AutoCloseable {
     private void run(String program, String... arguments) throws IOException {
         List<String> command = new ArrayList<>(List.of(program));
         command.addAll(List.of(arguments));
+        commands.add(command);
+        processes.add(launch(command));
+    }
+
+    private Process launch(List<String> command) throws IOException {
         Process process = new ProcessBuilder(command)
                 .directory(directory.toFile())
                 .redirectErrorStream(true)
-                .redirectOutput(log(program).toFile())
+                .redirectOutput(
+                        ProcessBuilder.Redirect.appendTo(log(command.get(0)).toFile()))
                 .start();
         Children.add(process);
-        processes.add(process);
+        return process;
+    }
+
+    /** On SIGTERM the API server takes its address out of the Service {@code kubernetes}. */
+    void restartApiServer() throws IOException, InterruptedException {
+        Process old = processes.get(0);
+        old.destroy();
+        // It would wait a minute for its clients' watches.
+        var unused = old.waitFor(5, TimeUnit.SECONDS);
+        Children.remove(old.destroyForcibly().onExit().join());
+        processes.set(0, launch(commands.get(0)));
+        Await.until(PATIENCE, this::logs, this::isReady);
     }
 
     private Path log(String program) {

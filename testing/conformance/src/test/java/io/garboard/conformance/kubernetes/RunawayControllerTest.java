@@ -73,7 +73,7 @@ class RunawayControllerTest {
 
             untilRefused(() -> plane.send("POST", REPORTS, JSON, report()));
             assertThat(Tool.GARBOARD.output("space", "--endpoints", store.endpoint()))
-                    .contains("new keys of reports.example.com (mostly in namespace default)");
+                    .contains("new keys of reports.example.com in namespace default");
             assertClusterWorks("piled-up");
             assertThat(plane.send("POST", REPORTS, JSON, report()).body()).contains(NO_SPACE);
             plane.kubectl("delete", "reports", "--all", "--wait=false");
@@ -85,7 +85,7 @@ class RunawayControllerTest {
                     "PATCH", REPORTS + "/hot", MERGE, "{\"text\":\"" + ++writes + "x".repeat(1_000_000) + "\"}"));
             assertClusterWorks("rewritten");
             awaitRecovery();
-            assertThat(store.log()).contains("all writes of reports.example.com (mostly in namespace default)");
+            assertThat(store.log()).contains("all writes of reports.example.com in namespace default");
         }
     }
 

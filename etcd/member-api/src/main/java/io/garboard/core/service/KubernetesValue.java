@@ -1,0 +1,65 @@
+package io.garboard.core.service;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.WireFormat;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
+
+/** Facts about a value that an API server stored as protobuf, JSON or CBOR. An encrypted value has none of them. */
+public final class KubernetesValue {
+
+    private static final ByteString PROTOBUF = ByteString.copyFromUtf8("k8s\0");
+    private static final ByteString PROTOBUF_SECRET = ByteString.copyFromUtf8("k8s\0\n\f\n\2v1\22\6Secret");
+    private static final ByteString JSON_SECRET = ByteString.copyFromUtf8("{\"kind\":\"Secret\",\"apiVersion\":\"v1\"");
+    private static final ByteString CBOR = ByteString.copyFrom(new byte[] {(byte) 0xd9, (byte) 0xd9, (byte) 0xf7});
+
+    // Field numbers in runtime.Unknown, in every object, and in ObjectMeta.
+    private static final int RAW = 2;
+    private static final int METADATA = 1;
+    private static final int DELETION_TIMESTAMP = 9;
+
+    private KubernetesValue() {}
+
+    /** Whether it is a Secret in clear. */
+    public static boolean isSecret(ByteString value) {
+        return value.startsWith(PROTOBUF_SECRET)
+                || value.startsWith(JSON_SECRET)
+                || (value.startsWith(CBOR) && contains(value, "DkindFSecret"));
+    }
+
+    /** Whether the object has a {@code deletionTimestamp}. In JSON and CBOR, that of a nested object counts too. */
+    public static boolean isTerminating(ByteString value) {
+        if (value.startsWith(PROTOBUF)) {
+            return field(field(field(value.substring(PROTOBUF.size()), RAW), METADATA), DELETION_TIMESTAMP) != null;
+        }
+        return contains(value, value.startsWith(CBOR) ? "QdeletionTimestamp" : "\"deletionTimestamp\":\"");
+    }
+
+    private static boolean contains(ByteString value, String text) {
+        return value.toString(StandardCharsets.ISO_8859_1).contains(text);
+    }
+
+    /** Null if the message is null or malformed, or lacks the field. */
+    private static @Nullable ByteString field(@Nullable ByteString message, int number) {
+        if (message == null) {
+            return null;
+        }
+        CodedInputStream in = message.newCodedInput();
+        in.enableAliasing(true);
+        try {
+            for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+                if (tag == (number << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED)) {
+                    return in.readBytes();
+                }
+                if (!in.skipField(tag)) {
+                    break;
+                }
+            }
+            return null;
+        } catch (IOException e) {
+            return null;
+        }
+    }
+}

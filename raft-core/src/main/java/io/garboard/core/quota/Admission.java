@@ -1,0 +1,69 @@
+package io.garboard.core.quota;
+
+import com.google.protobuf.ByteString;
+import io.garboard.core.command.Command;
+import io.garboard.core.command.Offender;
+import io.garboard.core.service.KubernetesKey;
+import io.garboard.core.service.KubernetesPrefixes;
+import io.garboard.core.service.KubernetesValue;
+import io.garboard.core.service.WriteRefusal.Cause;
+import io.garboard.etcd.rpc.PutRequest;
+
+/** Which writes an exceeded budget refuses. A pure function, and the same for the quota, prefix quotas and the memory limit. */
+public final class Admission {
+
+    /** Deleting a Pod takes a few updates. More than this is a loop on an object that is stuck. */
+    static final int CLEANUP_UPDATES_MAX = 16;
+
+    /** The key space at the time of the decision. */
+    public interface Keys {
+        boolean exists(ByteString key);
+
+        int changesSince(ByteString key, long revision);
+    }
+
+    private Admission() {}
+
+    /** For a put, transaction or lease grant. */
+    public static boolean refuses(Budget budget, Command command, KubernetesPrefixes kubernetes, Keys keys) {
+        if (command.hasLeaseGrant()) {
+            // API servers need leases for their endpoints.
+            return budget.offenders().stream()
+                    .anyMatch(offender -> Scope.of(offender).equals(Scope.ETCD_LEASES));
+        }
+        return !Writes.isCompactionClaim(command)
+                && Writes.anyPut(
+                        command,
+                        (put, guarded) -> put.getKey().startsWith(budget.prefix())
+                                && refuses(
+                                        budget,
+                                        put,
+                                        kubernetes.parse(put.getKey()),
+                                        guarded || keys.exists(put.getKey()),
+                                        keys));
+    }
+
+    private static boolean refuses(Budget budget, PutRequest put, KubernetesKey key, boolean update, Keys keys) {
+        // The two quotas have no reserve for other clients, who expect etcd's behaviour.
+        if (!key.isKubernetes()
+                && (budget.cause() == Cause.QUOTA || (budget.cause() == Cause.PREFIX_QUOTA && !update))) {
+            return true;
+        }
+        Scope scope = Scope.of(key, update);
+        for (Offender offender : budget.offenders()) {
+            if ((offender.getUpdates() || !update) && Scope.of(offender).covers(scope, update)) {
+                boolean cleansUp = update
+                        && isCleanup(budget, put)
+                        && keys.changesSince(put.getKey(), offender.getRevision()) < CLEANUP_UPDATES_MAX;
+                if (!cleansUp) {
+                    return true;
+                }
+            }
+        }
+        return budget.isExhausted(update) && !scope.isVital(update) && !(update && isCleanup(budget, put));
+    }
+
+    private static boolean isCleanup(Budget budget, PutRequest put) {
+        return budget.usedBytes() < budget.limits().cleanupCeiling() && KubernetesValue.isTerminating(put.getValue());
+    }
+}

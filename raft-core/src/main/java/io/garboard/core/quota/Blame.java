@@ -1,0 +1,97 @@
+package io.garboard.core.quota;
+
+import io.garboard.core.command.Offender;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Finds the scopes whose growth stands out between two samples. A pure function. */
+final class Blame {
+
+    /** Bounds the alarm's size, and the work for each write. */
+    private static final int OFFENDERS_MAX = 64;
+
+    private record Growth(Scope scope, boolean updates, long bytes) {
+        /** A total order, so that equal samples give equal offenders. */
+        static final Comparator<Growth> BY_BYTES =
+                Comparator.comparingLong(Growth::bytes).thenComparing(Growth::toString);
+
+        int depth() {
+            return scope.isControlPlane() ? 0 : scope.namespace().isEmpty() ? 1 : 2;
+        }
+    }
+
+    private Blame() {}
+
+    /** The known offenders and the new ones. A new one has grown by {@code offenceBytes}, and by a third of all unblamed growth. */
+    static List<Offender> extend(List<Offender> known, Usage baseline, Usage now, long offenceBytes) {
+        List<Offender> offenders = new ArrayList<>(known);
+        while (offenders.size() < OFFENDERS_MAX) {
+            List<Growth> growth = unblamedGrowth(offenders, baseline, now, false);
+            growth.addAll(unblamedGrowth(offenders, baseline, now, true));
+            long totalBytes = growth.stream()
+                    .filter(each -> each.scope.parent(each.updates) == null)
+                    .mapToLong(Growth::bytes)
+                    .sum();
+            Growth found = growth.stream()
+                    .filter(each -> each.bytes >= Math.max(offenceBytes, totalBytes / 3))
+                    .map(each -> narrowed(each, growth))
+                    // The only control plane is not an offender: the store is too small for it.
+                    .filter(each -> now.isShared() || !each.scope.isControlPlane())
+                    .max(Comparator.comparingInt(Growth::depth).thenComparing(Growth.BY_BYTES))
+                    .orElse(null);
+            if (found == null) {
+                break;
+            }
+            offenders.add(Offender.newBuilder()
+                    .setControlPlane(found.scope.controlPlane())
+                    .setResource(found.scope.resource())
+                    .setNamespace(found.scope.namespace())
+                    .setName(found.scope.name())
+                    .setUpdates(found.updates)
+                    .setRevision(now.revision())
+                    .setReleaseBytes(now.bytes(found.scope, found.updates) - found.bytes / 2)
+                    .build());
+        }
+        return List.copyOf(offenders);
+    }
+
+    /** Each scope's growth, less that of the offenders within it. */
+    private static List<Growth> unblamedGrowth(List<Offender> offenders, Usage baseline, Usage now, boolean updates) {
+        List<Scope> stopped = offenders.stream()
+                .filter(offender -> offender.getUpdates() || !updates)
+                .map(Scope::of)
+                .distinct()
+                .toList();
+        Map<Scope, Long> blamed = new HashMap<>();
+        for (Scope scope : stopped) {
+            if (stopped.stream().noneMatch(wider -> !wider.equals(scope) && wider.covers(scope, updates))) {
+                long bytes = now.bytes(scope, updates) - baseline.bytes(scope, updates);
+                for (Scope wider = scope.parent(updates); wider != null; wider = wider.parent(updates)) {
+                    blamed.merge(wider, bytes, Long::sum);
+                }
+            }
+        }
+        List<Growth> growth = new ArrayList<>();
+        for (Scope scope : now.scopes(updates)) {
+            long bytes = now.bytes(scope, updates) - baseline.bytes(scope, updates) - blamed.getOrDefault(scope, 0L);
+            if (bytes > 0 && stopped.stream().noneMatch(wider -> wider.covers(scope, updates))) {
+                growth.add(new Growth(scope, updates, bytes));
+            }
+        }
+        return growth;
+    }
+
+    /** Descends for as long as one part has two thirds of the growth. */
+    private static Growth narrowed(Growth whole, List<Growth> growth) {
+        return growth.stream()
+                .filter(part -> part.updates == whole.updates
+                        && whole.scope.equals(part.scope.parent(part.updates))
+                        && part.bytes >= whole.bytes / 3 * 2)
+                .max(Growth.BY_BYTES)
+                .map(part -> narrowed(part, growth))
+                .orElse(whole);
+    }
+}

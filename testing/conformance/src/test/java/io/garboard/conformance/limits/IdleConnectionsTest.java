@@ -1,0 +1,57 @@
+package io.garboard.conformance.limits;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.garboard.conformance.etcdctl.Certificates;
+import io.garboard.conformance.harness.EtcdClient;
+import io.garboard.conformance.harness.Insist;
+import io.garboard.conformance.harness.ProcessLimits;
+import io.garboard.conformance.harness.ServerKind;
+import io.garboard.conformance.harness.ServerProcess;
+import io.garboard.etcd.rpc.RangeRequest;
+import io.grpc.ConnectivityState;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** kube-apiserver keeps a connection to each member for each version of each resource. */
+@Tag("conformance")
+class IdleConnectionsTest {
+
+    private static final int CONNECTIONS = 1_000;
+    private static final RangeRequest GET =
+            RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")).build();
+
+    @TempDir
+    private Path directory;
+
+    @Test
+    void theHeapOf256MiBHoldsAThousandWithMutualTls() throws Exception {
+        Certificates certificates = new Certificates(directory);
+        certificates.sign("any");
+        int port = ServerProcess.somePort();
+        List<EtcdClient> clients = new ArrayList<>();
+        try (ServerProcess server = ServerProcess.launch(
+                ServerKind.firstUnderTest(),
+                new ProcessLimits(72, 92, 0),
+                List.of("https://127.0.0.1:" + port),
+                "--cert-file=" + certificates.path("any.crt"),
+                "--key-file=" + certificates.path("any.key"),
+                "--trusted-ca-file=" + certificates.path("ca.crt"))) {
+            for (int i = 0; i < CONNECTIONS; i++) {
+                EtcdClient client = EtcdClient.overTls(port, certificates, "any");
+                clients.add(client);
+                Insist.on(() -> client.kv().range(GET));
+            }
+
+            assertThat(clients).allMatch(client -> client.channel().getState(false) == ConnectivityState.READY);
+            assertThat(server.log()).doesNotContain("refused a connection");
+        } finally {
+            clients.forEach(EtcdClient::close);
+        }
+    }
+}
