@@ -65,7 +65,7 @@ public final class ConsoleService implements AutoCloseable {
             InstantSource clock) {
         this.member = member;
         // These are only named, so the well-known prefixes need no setting.
-        KubernetesPrefixes kubernetes = configured.and(KubernetesPrefixes.REGISTRY, "/kubernetes.io", "/openshift.io");
+        KubernetesPrefixes kubernetes = configured.and("/kubernetes.io", "/openshift.io");
         KeyReader keys = new KeyReader(member.kv());
         this.traffic = new TrafficMonitor(kubernetes, clock, System::nanoTime);
         this.space = new SpaceMonitor(keys, kubernetes, member.metrics(), clock, counting);

@@ -7,7 +7,7 @@ import io.garboard.core.mvcc.KeyEntry.RevisionList;
 /**
  * What one key takes, from the index alone.
  *
- * @param recent whether its first stored version is after a given revision
+ * @param recent whether it was created, or created again, after a given revision
  * @param rowBytes its latest version, also if the key is deleted and not compacted yet. Older ones are taken to be as large
  * @param heapBytes its part of the index
  * @param historyHeapBytes the part of that which its further revisions take
@@ -28,13 +28,15 @@ public record KeyUsage(
         long[] list = entry.revisions();
         int count = RevisionList.count(list);
         long puts = 0;
+        boolean recent = false;
         for (int i = 0; i < count; i++) {
+            recent |= RevisionList.main(list, i) > sinceRevision && (i == 0 || RevisionList.isTombstone(list, i - 1));
             puts += RevisionList.isTombstone(list, i) ? 0 : 1;
         }
         return new KeyUsage(
                 UnsafeByteOperations.unsafeWrap(entry.key()),
                 entry.isLive(),
-                count > 0 && RevisionList.main(list, 0) > sinceRevision,
+                recent,
                 puts == 0 ? 0 : entry.rowBytes(),
                 Math.max(0, puts - 1),
                 entry.heapBytes(),

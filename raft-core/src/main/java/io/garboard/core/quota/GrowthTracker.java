@@ -69,7 +69,7 @@ public final class GrowthTracker {
         if (before == null || (usedBytes < limits.limit() && last.isStale(usedBytes, compactRevision))) {
             before = now;
             baseline = now;
-            baselineBytes = usedBytes;
+            baselineBytes = usedBytes - Math.min(reclaimableBytes(now, known), limits.reclaimableMax());
         }
         before.lowerTo(now);
 
@@ -89,7 +89,7 @@ public final class GrowthTracker {
                 + scopes.stream()
                         .filter(scope ->
                                 scopes.stream().noneMatch(wider -> !wider.equals(scope) && wider.covers(scope, true)))
-                        .mapToLong(scope -> now.bytes(scope, true))
+                        .mapToLong(scope -> now.historyBytes(scope))
                         .sum();
     }
 }

@@ -18,12 +18,17 @@ public final class Usage {
 
     private static final int SCOPES_MAX = 4096;
 
+    /** Deleting a Pod takes up to so many updates. */
+    private static final int DELETION_VERSIONS = 4;
+
     private final Cause cause;
     private final KubernetesPrefixes kubernetes;
     private final long revision;
     private final long smallBytes;
     private final Map<Scope, Long> keyBytes = new HashMap<>();
     private final Map<Scope, Long> historyBytes = new HashMap<>();
+    /** The history that can be blamed. Wide scopes lack that of keys with few versions, which a cleanup leaves everywhere. */
+    private final Map<Scope, Long> rewrittenBytes = new HashMap<>();
 
     private int scopesMax = SCOPES_MAX;
     private long deletedBytes;
@@ -35,6 +40,7 @@ public final class Usage {
     private ByteString runDirectory = ByteString.EMPTY;
     private long runKeyBytes;
     private long runHistoryBytes;
+    private long runLoopBytes;
 
     public Usage(Cause cause, Limits limits, KubernetesPrefixes kubernetes, long revision) {
         this.cause = cause;
@@ -59,6 +65,7 @@ public final class Usage {
         if (key.live()) {
             runKeyBytes += latest;
             runHistoryBytes += older;
+            runLoopBytes += key.olderVersions() > DELETION_VERSIONS ? older : 0;
         } else {
             // Deleting an old object is no growth, whatever updates it took. Creating and deleting in a loop is.
             runKeyBytes += latest + (key.recent() ? older : 0);
@@ -92,20 +99,23 @@ public final class Usage {
             shared |= !controlPlane.isEmpty() && !controlPlane.equals(key.controlPlane());
             controlPlane = key.controlPlane();
         }
-        count(key, false, runKeyBytes);
-        count(key, true, runHistoryBytes);
+        count(keyBytes, Scope.of(key, false), false, runKeyBytes, runKeyBytes);
+        if (runHistoryBytes > 0) {
+            count(historyBytes, Scope.of(key, true), true, runHistoryBytes, runHistoryBytes);
+            count(rewrittenBytes, Scope.of(key, true), true, runHistoryBytes, runLoopBytes);
+        }
         run = null;
         runKeyBytes = 0;
         runHistoryBytes = 0;
+        runLoopBytes = 0;
     }
 
-    private void count(KubernetesKey key, boolean updates, long bytes) {
-        Map<Scope, Long> sums = sums(updates);
-        for (Scope scope = Scope.of(key, updates); scope != null && bytes > 0; scope = scope.parent(updates)) {
-            sums.merge(scope, bytes, Long::sum);
+    private void count(Map<Scope, Long> sums, Scope current, boolean updates, long bytes, long widerBytes) {
+        sums.merge(current, bytes, Long::sum);
+        for (Scope scope = current.parent(updates); scope != null; scope = scope.parent(updates)) {
+            sums.merge(scope, widerBytes, Long::sum);
         }
         if (sums.size() > scopesMax) {
-            Scope current = Scope.of(key, updates);
             sums.entrySet()
                     .removeIf(
                             sum -> sum.getValue() < smallBytes && !sum.getKey().covers(current, updates));
@@ -114,7 +124,7 @@ public final class Usage {
     }
 
     private Map<Scope, Long> sums(boolean updates) {
-        return updates ? historyBytes : keyBytes;
+        return updates ? rewrittenBytes : keyBytes;
     }
 
     Set<Scope> scopes(boolean updates) {
@@ -128,11 +138,15 @@ public final class Usage {
     /** Lowers each scope to what it takes in {@code later}, so that growth counts from its lowest point. */
     void lowerTo(Usage later) {
         keyBytes.replaceAll((scope, bytes) -> Math.min(bytes, later.bytes(scope, false)));
-        historyBytes.replaceAll((scope, bytes) -> Math.min(bytes, later.bytes(scope, true)));
+        rewrittenBytes.replaceAll((scope, bytes) -> Math.min(bytes, later.bytes(scope, true)));
     }
 
     long revision() {
         return revision;
+    }
+
+    long historyBytes(Scope scope) {
+        return historyBytes.getOrDefault(scope, 0L);
     }
 
     long deletedBytes() {

@@ -16,6 +16,7 @@ import java.util.NavigableMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -144,6 +145,21 @@ class AdmissionModelTest {
 
         assertThat(store.put("/a/pods/shop/other", PLAIN)).isFalse();
         assertThat(store.last.offenders()).map(Offender::getUpdates).containsExactly(true);
+    }
+
+    @Test
+    void deletingSeveralNamespacesFreezesNoOthers() {
+        Store store = new Store(Cause.QUOTA);
+        List<String> pods = new ArrayList<>();
+        for (int i = 0; store.put("/a/pods/team" + i % 6 + "/" + i, PLAIN); i++) {
+            pods.add("/a/pods/team" + i % 6 + "/" + i);
+        }
+
+        for (int i = 0; i < pods.size(); i++) {
+            assertThat(i % 6 == 0 || store.put(pods.get(i), TERMINATING)).isTrue();
+        }
+
+        assertThat(store.put(pods.get(0), PLAIN)).isTrue();
     }
 
     private static final class Key {

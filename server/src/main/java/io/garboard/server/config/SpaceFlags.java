@@ -44,8 +44,8 @@ final class SpaceFlags {
     }
 
     static KubernetesPrefixes kubernetes(FlagValues flags) throws ConfigException {
-        List<String> given = limited(flags, "kubernetes-prefix");
-        return given.isEmpty() ? KubernetesPrefixes.DEFAULT : KubernetesPrefixes.of(given);
+        // Naming one more control plane must not take the protection from the default one.
+        return KubernetesPrefixes.of(limited(flags, "kubernetes-prefix")).and(KubernetesPrefixes.REGISTRY);
     }
 
     /** Sorted, so that members which list them in another order agree. */

@@ -280,7 +280,7 @@ public final class ServerFlags {
                 "kubernetes-prefix",
                 REPEATED,
                 "",
-                "An API server's --etcd-prefix, for encryption, limits and the console; repeatable. '/*' covers every prefix of one segment. Default: /registry.");
+                "An API server's --etcd-prefix, for encryption, limits and the console; repeatable. '/*' covers every prefix of one segment. /registry is always included.");
         flag(
                 "prefix-quota",
                 REPEATED,

@@ -318,7 +318,7 @@ class ConfigLoaderTest {
                         .space()
                         .kubernetes()
                         .prefixes())
-                .containsExactly("/a/", "/b/c/");
+                .containsExactly("/a/", "/b/c/", "/registry/");
     }
 
     @Test

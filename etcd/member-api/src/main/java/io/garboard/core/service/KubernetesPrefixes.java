@@ -53,11 +53,9 @@ public final class KubernetesPrefixes {
                 .toList();
     }
 
-    /** Where Secrets are. Always includes the default, so that naming another prefix decrypts nothing. */
+    /** Where Secrets are. */
     public List<String> secretPrefixes() {
-        return and(REGISTRY).prefixes.stream()
-                .map(prefix -> prefix + "secrets/")
-                .toList();
+        return prefixes.stream().map(prefix -> prefix + "secrets/").toList();
     }
 
     public boolean contains(ByteString key) {

@@ -120,7 +120,7 @@ final class KeyringRecovery {
                 TxnRequest.newBuilder().addCompare(stored.isCurrent()).addSuccess(SharedState.write(state));
 
         // Another proxy may have encrypted a value with the stored keyring since the scan.
-        for (Prefix prefix : Prefix.of(stored.state())) {
+        for (Prefix prefix : rows.withoutWildcards(Prefix.of(stored.state()), revision)) {
             txn.addCompare(Txns.nothingNewer(prefix.start(), prefix.end(), revision));
         }
         TxnResponse response = Answers.await(callback -> upstream.txn(RequestContext.INTERNAL, txn.build(), callback));

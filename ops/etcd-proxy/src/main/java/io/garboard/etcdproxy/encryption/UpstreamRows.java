@@ -16,7 +16,9 @@ import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.etcd.wire.RangeResponse;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the upstream's rows under the encrypted prefixes, without decrypting them. Any thread; reads block. */
@@ -95,6 +97,29 @@ final class UpstreamRows {
             }
         }
         return newest;
+    }
+
+    /** Replaces each wildcard by what it matches at this revision, up to as many prefixes as fit into a transaction. */
+    List<Prefix> withoutWildcards(List<Prefix> prefixes, long revision) throws IOException {
+        List<Prefix> literal = new ArrayList<>();
+        for (Prefix prefix : prefixes) {
+            if (!KeyPrefixes.hasWildcard(prefix.pattern())) {
+                literal.add(prefix);
+                continue;
+            }
+            KeyPrefixes matcher = KeyPrefixes.of(List.of(prefix.pattern()));
+            RangeResponse page = nextRows(List.of(prefix), ByteString.EMPTY, 1, revision);
+            while (page != null && literal.size() < ROWS_MAX) {
+                ByteString key = KeyValue.parseFrom(page.getKvs(0)).getKey();
+                int length = matcher.longestMatch(key);
+                Prefix match = length < 0 ? null : new Prefix(key.substring(0, length));
+                if (match != null) {
+                    literal.add(match);
+                }
+                page = nextRows(List.of(prefix), match == null ? key.concat(ZERO) : match.end(), 1, revision);
+            }
+        }
+        return literal;
     }
 
     /** The next page that may hold keys under the prefixes; null at the end. Revision 0 is the current one. */

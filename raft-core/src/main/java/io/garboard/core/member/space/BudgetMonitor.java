@@ -26,6 +26,8 @@ final class BudgetMonitor {
 
     private static final Logger LOG = LoggerFactory.getLogger(BudgetMonitor.class);
 
+    private static final long RELEASE_TICKS = 10_000 / MemberSpace.TICK_MILLIS;
+
     /** What differs between the budgets. By default the offenders are this member's alone. */
     interface Meter {
         long usedBytes();
@@ -60,6 +62,7 @@ final class BudgetMonitor {
     // Confined to the scheduler.
     private List<WriteRefusal> logged = List.of();
     private boolean loggedReserve;
+    private long ticks;
 
     BudgetMonitor(
             Cause cause,
@@ -127,7 +130,10 @@ final class BudgetMonitor {
     void tick() {
         long usedBytes = usedBytes();
         boolean isDue = bytesUntilReview(usedBytes) == 0;
-        if (isDue || last.isStale(usedBytes, state.store().finishedCompactRevision())) {
+        // Deletions can end an offence without lowering the use.
+        boolean mayRelease =
+                ++ticks % RELEASE_TICKS == 0 && !meter.offenders(last).isEmpty();
+        if (isDue || mayRelease || last.isStale(usedBytes, state.store().finishedCompactRevision())) {
             review(ResponseCallback.ignore());
         }
         List<WriteRefusal> refusals = refusals();
