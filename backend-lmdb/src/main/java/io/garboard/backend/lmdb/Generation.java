@@ -74,12 +74,7 @@ final class Generation {
                     .setMapSize(options.mapSizeBytes())
                     .setMaxDbs(TABLES_MAX)
                     .setMaxReaders(slots)
-                    .open(
-                            file.toFile(),
-                            OWNER_ONLY,
-                            EnvFlags.MDB_NOSUBDIR,
-                            EnvFlags.MDB_NOTLS,
-                            EnvFlags.MDB_NOMETASYNC);
+                    .open(file.toFile(), OWNER_ONLY, flags());
             boolean opened = false;
             try {
                 env.readerCheck();
@@ -97,6 +92,16 @@ final class Generation {
         } catch (IOException e) {
             throw LmdbFailures.of(e, "open", file);
         }
+    }
+
+    /** Readahead is off where {@link Prefetch} can take its place. */
+    private static EnvFlags[] flags() {
+        List<EnvFlags> flags =
+                new ArrayList<>(List.of(EnvFlags.MDB_NOSUBDIR, EnvFlags.MDB_NOTLS, EnvFlags.MDB_NOMETASYNC));
+        if (SystemMemory.IS_LINUX) {
+            flags.add(EnvFlags.MDB_NORDAHEAD);
+        }
+        return flags.toArray(EnvFlags[]::new);
     }
 
     /**

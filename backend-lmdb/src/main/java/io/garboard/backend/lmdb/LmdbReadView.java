@@ -40,6 +40,7 @@ final class LmdbReadView implements ReadView {
         if (found == null) {
             return null;
         }
+        Prefetch.lookedUp(found);
         return RowKey.isLong(key) ? Bucket.decode(found.copy()).get(RowKey.suffix(key)) : found.copy();
     }
 
@@ -59,6 +60,7 @@ final class LmdbReadView implements ReadView {
             if (found == null) {
                 return false;
             }
+            Prefetch.lookedUp(found);
             found.copyTo(target);
             return true;
         }
@@ -97,7 +99,7 @@ final class LmdbReadView implements ReadView {
         synchronized (reader) {
             checkOpen();
             try {
-                return new LmdbRowCursor(this, reader.openCursor(generation.table(table)), fromInclusive, toExclusive);
+                return new LmdbRowCursor(this, generation.table(table), fromInclusive, toExclusive);
             } catch (LmdbException | IllegalArgumentException e) {
                 throw failed(e);
             }

@@ -7,6 +7,7 @@ import java.util.Arrays;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.lmdbjava.Cursor;
+import org.lmdbjava.Dbi;
 import org.lmdbjava.GetOp;
 import org.lmdbjava.LmdbException;
 import org.lmdbjava.SeekOp;
@@ -20,7 +21,9 @@ final class LmdbRowCursor implements RowCursor {
     private static final byte[] NO_KEY = {};
 
     private final LmdbReadView view;
+    private final Dbi<NativeBytes> table;
     private final Cursor<NativeBytes> cursor;
+    private final Prefetch prefetch = new Prefetch();
     private final byte[] fromInclusive;
     private final byte @Nullable [] toExclusive;
 
@@ -34,9 +37,10 @@ final class LmdbRowCursor implements RowCursor {
     private Map.@Nullable Entry<byte[], byte[]> inBucket;
     private final ScannedPages.Scan scan = new ScannedPages.Scan();
 
-    LmdbRowCursor(LmdbReadView view, Cursor<NativeBytes> cursor, byte[] fromInclusive, byte @Nullable [] toExclusive) {
+    LmdbRowCursor(LmdbReadView view, Dbi<NativeBytes> table, byte[] fromInclusive, byte @Nullable [] toExclusive) {
         this.view = view;
-        this.cursor = cursor;
+        this.table = table;
+        this.cursor = view.reader().openCursor(table);
         this.fromInclusive = fromInclusive.clone();
         this.toExclusive = toExclusive == null ? null : toExclusive.clone();
     }
@@ -75,6 +79,7 @@ final class LmdbRowCursor implements RowCursor {
                 bucket = Bucket.decode(cursor.val().copy());
             } else {
                 key = RowKey.decode(cursor.key());
+                prefetch.scanned(table, view.reader().txn(), cursor);
                 return true;
             }
         }
@@ -107,6 +112,7 @@ final class LmdbRowCursor implements RowCursor {
         synchronized (view.reader()) {
             checkOnRow();
             try {
+                Prefetch.value(cursor.val());
                 return inBucket == null
                         ? cursor.val().copy()
                         : inBucket.getValue().clone();
@@ -122,6 +128,7 @@ final class LmdbRowCursor implements RowCursor {
             checkOnRow();
             try {
                 if (inBucket == null) {
+                    Prefetch.value(cursor.val());
                     cursor.val().copyTo(target);
                 } else {
                     target.room(inBucket.getValue().length).put(inBucket.getValue());

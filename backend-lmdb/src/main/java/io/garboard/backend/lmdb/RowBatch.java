@@ -67,6 +67,8 @@ final class RowBatch {
      */
     int find(Reader reader, Dbi<NativeBytes> table) {
         int found = order.length;
+        Prefetch prefetch = new Prefetch();
+        boolean cold = false;
         for (long place : order) {
             int index = (int) (place & ((1L << indexBits) - 1));
             NativeBytes row = reader.find(table, keys.get(index));
@@ -75,8 +77,14 @@ final class RowBatch {
             } else {
                 addresses[index] = row.address();
                 sizesBytes[index] = row.sizeBytes();
+                cold |= prefetch.passed(row) && !cold && !Prefetch.isResident(row.address() + row.sizeBytes() - 1);
             }
         }
+        for (int i = 0; cold && i < order.length; i++) {
+            int index = (int) (order[i] & ((1L << indexBits) - 1));
+            prefetch.add(addresses[index], sizesBytes[index]);
+        }
+        prefetch.flush();
         return found;
     }
 
@@ -85,6 +93,7 @@ final class RowBatch {
         NativeBytes value = new NativeBytes();
         for (int i = 0; i < count; i++) {
             value.pointAt(addresses[i], sizesBytes[i]);
+            Prefetch.value(value);
             value.copyTo(target);
         }
     }

@@ -44,6 +44,7 @@ final class RowCopy {
     private final NativeBytes key = new NativeBytes();
     private int copying;
     private final ScannedPages.Scan scan = new ScannedPages.Scan();
+    private final Prefetch prefetch = new Prefetch();
     private boolean atEnd;
     private TouchedKeys touched = new TouchedKeys();
     private int broughtOver;
@@ -170,6 +171,8 @@ final class RowCopy {
             while (onRow) {
                 NativeBytes row = cursor.key();
                 NativeBytes value = cursor.val();
+                prefetch.scanned(table.from, read, cursor);
+                Prefetch.value(value);
                 table.to.put(write, row, value, AT_THE_END);
                 bytes += (long) row.sizeBytes() + value.sizeBytes();
                 scan.add(value);

@@ -1,12 +1,9 @@
 package io.garboard.backend.lmdb;
 
-import java.util.Locale;
+import io.garboard.backend.lmdb.SystemMemory.Memory;
 import java.util.function.Supplier;
-import jnr.ffi.LibraryLoader;
-import jnr.ffi.Platform;
 import jnr.ffi.Pointer;
 import jnr.ffi.Runtime;
-import jnr.ffi.types.size_t;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,7 +32,7 @@ final class ScannedPages {
     private long end;
 
     ScannedPages() {
-        this(() -> SystemMemory.INSTANCE);
+        this(SystemMemory::get);
     }
 
     ScannedPages(Supplier<@Nullable Memory> system) {
@@ -94,33 +91,6 @@ final class ScannedPages {
             long firstPage = start / pageBytes * pageBytes;
             // It is a hint: whatever comes of it, nothing is lost.
             var unused = memory.madvise(Pointer.wrap(RUNTIME, firstPage), end - firstPage, MADV_DONTNEED);
-        }
-    }
-
-    /** Of the system's library. */
-    public interface Memory {
-        /** POSIX's: of memory that is mapped from a file, nothing but the mapping of its pages goes. */
-        int madvise(Pointer address, @size_t long length, int advice);
-
-        int getpagesize();
-    }
-
-    /** Loaded when it is needed: a store that is small never does. */
-    private static final class SystemMemory {
-
-        /** Null where it may mean something else. */
-        private static final @Nullable Memory INSTANCE = load();
-
-        private static @Nullable Memory load() {
-            if (!System.getProperty("os.name", "").toLowerCase(Locale.ROOT).startsWith("linux")) {
-                return null;
-            }
-            try {
-                return LibraryLoader.create(Memory.class)
-                        .load(Platform.getNativePlatform().getStandardCLibraryName());
-            } catch (LinkageError e) {
-                return null;
-            }
         }
     }
 }

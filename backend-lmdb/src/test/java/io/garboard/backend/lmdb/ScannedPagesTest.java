@@ -51,7 +51,12 @@ class ScannedPagesTest {
         long firstPage = map + 3L * pageBytes;
         long row = firstPage + pageBytes - 100;
         List<Long> released = new ArrayList<>();
-        ScannedPages pages = new ScannedPages(() -> new ScannedPages.Memory() {
+        ScannedPages pages = new ScannedPages(() -> new SystemMemory.Memory() {
+            @Override
+            public int mincore(Pointer address, long length, byte[] resident) {
+                throw new UnsupportedOperationException();
+            }
+
             @Override
             public int madvise(Pointer address, long length, int advice) {
                 released.addAll(List.of(address.address(), address.address() + length));

@@ -1,0 +1,48 @@
+package io.garboard.backend.lmdb;
+
+import java.util.Locale;
+import jnr.ffi.LibraryLoader;
+import jnr.ffi.Platform;
+import jnr.ffi.Pointer;
+import jnr.ffi.annotations.Out;
+import jnr.ffi.types.size_t;
+import org.jspecify.annotations.Nullable;
+
+/** The C library's calls on mapped memory. They are loaded when they are needed, which a small store never does. */
+final class SystemMemory {
+
+    /** Elsewhere the advice may mean something else. */
+    static final boolean IS_LINUX =
+            System.getProperty("os.name", "").toLowerCase(Locale.ROOT).startsWith("linux");
+
+    /** Bound to the C library by name. */
+    public interface Memory {
+        int madvise(Pointer address, @size_t long length, int advice);
+
+        int mincore(Pointer address, @size_t long length, @Out byte[] resident);
+
+        int getpagesize();
+    }
+
+    private SystemMemory() {}
+
+    /** Null unless this is Linux. */
+    static @Nullable Memory get() {
+        return Loaded.MEMORY;
+    }
+
+    private static final class Loaded {
+        static final @Nullable Memory MEMORY = load();
+
+        private static @Nullable Memory load() {
+            try {
+                return IS_LINUX
+                        ? LibraryLoader.create(Memory.class)
+                                .load(Platform.getNativePlatform().getStandardCLibraryName())
+                        : null;
+            } catch (LinkageError e) {
+                return null;
+            }
+        }
+    }
+}
