@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Objects;
 import java.util.concurrent.Semaphore;
+import java.util.zip.Deflater;
 import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
 
@@ -62,7 +63,7 @@ final class MemberState implements AutoCloseable {
 
     /** Writes all of it, compressed, and returns the database's SHA-256, which is its last piece. */
     ByteString writeTo(OutputStream target) throws IOException, InterruptedException {
-        GZIPOutputStream compressed = new GZIPOutputStream(target, BUFFER_BYTES);
+        GZIPOutputStream compressed = new FastGzip(target);
         ByteString last = ByteString.EMPTY;
         for (SnapshotResponse piece = first; piece != null; piece = next()) {
             last = piece.getBlob();
@@ -91,5 +92,20 @@ final class MemberState implements AutoCloseable {
     @Override
     public void close() {
         stream.close();
+    }
+
+    /** At the default level, changes that compress slowly are compacted before they are saved. */
+    private static final class FastGzip extends GZIPOutputStream {
+        FastGzip(OutputStream target) throws IOException {
+            super(target, BUFFER_BYTES);
+            def.setLevel(Deflater.BEST_SPEED);
+        }
+
+        /** Frees zlib's memory, and leaves the target open. */
+        @Override
+        public void finish() throws IOException {
+            super.finish();
+            def.end();
+        }
     }
 }
