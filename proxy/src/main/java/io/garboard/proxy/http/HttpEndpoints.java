@@ -1,11 +1,11 @@
 package io.garboard.proxy.http;
 
-import com.linecorp.armeria.common.CommonPools;
 import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
+import com.linecorp.armeria.common.util.BlockingTaskExecutor;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
 import io.garboard.core.service.Member;
@@ -27,6 +27,12 @@ import org.jspecify.annotations.Nullable;
 
 /** Puts etcd's HTTP endpoints on a server. Thread-safe. */
 public final class HttpEndpoints {
+
+    /** Armeria's shared pool would start a thread for each scrape, up to 200. */
+    private static final Executor SCRAPER = BlockingTaskExecutor.builder()
+            .numThreads(1)
+            .threadNamePrefix("metrics")
+            .build();
 
     public static final MediaType PROMETHEUS = MediaType.parse("text/plain; version=0.0.4; charset=utf-8");
 
@@ -55,9 +61,7 @@ public final class HttpEndpoints {
         this.versions = config.versions();
         this.debugVars = new DebugVars(member, config.arguments());
         // Thousands of lines: no work for an event loop.
-        this.scrape = new SharedCall<>(
-                () -> CompletableFuture.supplyAsync(scrape::scrape, CommonPools.blockingTaskExecutor()),
-                BETWEEN_SCRAPES);
+        this.scrape = new SharedCall<>(() -> CompletableFuture.supplyAsync(scrape::scrape, SCRAPER), BETWEEN_SCRAPES);
         this.healthMetrics = healthMetrics;
         this.probe = new ReadProbe(member.kv(), config.requestTimeoutMillis());
     }
