@@ -157,14 +157,37 @@ final class RangeStreamTest {
     void aChunkThatTheMemberCannotHoldIsReadInSmallerOnes() {
         RangeResponse whole = kv.range(all().build());
         PROXY.member.kv.rowsMax = 3;
+        PROXY.member.kv.usesBuffer = false;
         try {
             List<RangeResponse> chunks = chunks(all().setLimit(100).build());
             assertThat(chunks).allMatch(chunk -> chunk.getKvsCount() <= 3);
             assertThat(merge(chunks).getKvsList()).isEqualTo(whole.getKvsList().subList(0, 100));
+            assertThat(kv.range(all().build())).isEqualTo(whole);
+
             PROXY.member.kv.rowsMax = 0;
             assertThat(refused(all().build()).getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
         } finally {
             PROXY.member.kv.rowsMax = Integer.MAX_VALUE;
+            PROXY.member.kv.usesBuffer = true;
+        }
+    }
+
+    @Test
+    void anUpstreamIsNotAskedToCountTheRestForEachChunk() {
+        RangeResponse whole = kv.range(all().build());
+        PROXY.member.kv.usesBuffer = false;
+        try {
+            PROXY.member.kv.ranges.clear();
+            List<RangeResponse> chunks = chunks(all().build());
+
+            assertThat(merge(chunks)).isEqualTo(whole);
+            // Three small chunks, the keys, and the last chunk.
+            assertThat(PROXY.member.kv.ranges)
+                    .hasSizeGreaterThan(9)
+                    .filteredOn(range -> range.getRangeEnd().equals(all().getRangeEnd()))
+                    .hasSize(5);
+        } finally {
+            PROXY.member.kv.usesBuffer = true;
         }
     }
 

@@ -2,6 +2,9 @@ package io.garboard.client;
 
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.MessageLite;
+import io.garboard.client.UpstreamConnection.Opening;
+import io.garboard.core.error.EtcdError;
+import io.garboard.etcd.rpc.RangeRequest;
 import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -10,6 +13,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -26,24 +30,34 @@ final class DirectCall implements UpstreamCall {
     private static final String MESSAGE = "grpc-message";
     private static final Pattern ESCAPE = Pattern.compile("%(\\p{XDigit}{2})");
 
+    /** Range responses above this size share a third of the heap while they arrive. Callers read the others in pages. */
+    private static final int LARGE_RANGE_BYTES = 4 << 20;
+
+    private static final AtomicLong FREE_RANGE_BYTES =
+            new AtomicLong(Runtime.getRuntime().maxMemory() / 3);
+
     private final DirectConnection connection;
     private final int stream;
     private final boolean hasOneRequest;
+    private final boolean isRange;
     private final Listener listener;
     private final byte[] frameHeader = new byte[FRAME_HEADER_BYTES];
     private int frameHeaderBytes;
     private byte @Nullable [] message;
     private int messageBytes;
+    private int reservedBytes;
     /** Arrived, and not yet given back to the sender's window. */
     private int owedBytes;
 
     private boolean ended;
 
-    /** @param hasOneRequest whether no further one may follow */
-    DirectCall(DirectConnection connection, int stream, boolean hasOneRequest, Listener listener) {
+    DirectCall(DirectConnection connection, int stream, Opening opening, Listener listener) {
         this.connection = connection;
         this.stream = stream;
-        this.hasOneRequest = hasOneRequest;
+        this.hasOneRequest = opening.last();
+        this.isRange = opening.request() instanceof RangeRequest range
+                && !range.getRangeEnd().isEmpty()
+                && range.getLimit() != 1;
         this.listener = listener;
     }
 
@@ -78,6 +92,7 @@ final class DirectCall implements UpstreamCall {
     public void cancel() {
         if (!ended) {
             ended = true;
+            release();
             connection.cancel(stream);
         }
     }
@@ -122,6 +137,13 @@ final class DirectCall implements UpstreamCall {
             if (frameHeader[0] != 0 || length < 0) {
                 fail(Status.INTERNAL.withDescription("the upstream sent a message that is compressed or too long"));
                 return;
+            }
+            if (isRange && length > LARGE_RANGE_BYTES) {
+                reservedBytes += length;
+                if (FREE_RANGE_BYTES.addAndGet(-length) < 0) {
+                    fail(Status.RESOURCE_EXHAUSTED.withDescription(EtcdError.ANSWER_TOO_LARGE.text()));
+                    return;
+                }
             }
             current = new byte[length];
             message = current;
@@ -185,7 +207,18 @@ final class DirectCall implements UpstreamCall {
     void end(Status status, boolean unseen) {
         if (!ended) {
             ended = true;
-            listener.ended(status, unseen);
+            try {
+                listener.ended(status, unseen);
+            } finally {
+                release();
+            }
+        }
+    }
+
+    private void release() {
+        if (reservedBytes > 0) {
+            FREE_RANGE_BYTES.addAndGet(reservedBytes);
+            reservedBytes = 0;
         }
     }
 }

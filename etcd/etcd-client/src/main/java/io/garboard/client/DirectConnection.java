@@ -201,7 +201,7 @@ final class DirectConnection implements UpstreamConnection {
             listener.ended(lost(), true);
             return;
         }
-        DirectCall call = new DirectCall(this, stream, opening.last(), listener);
+        DirectCall call = new DirectCall(this, stream, opening, listener);
         calls.put(stream, call);
         handler.encoder()
                 .writeHeaders(current, stream, headers(opening), 0, false, current.newPromise())

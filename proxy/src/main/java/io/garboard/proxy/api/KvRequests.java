@@ -19,6 +19,7 @@ import io.garboard.etcd.wire.PutResponse;
 import io.garboard.etcd.wire.RangeResponse;
 import io.garboard.etcd.wire.TxnResponse;
 import io.garboard.proxy.RequestLimits;
+import io.garboard.proxy.call.RowBuffer;
 import io.garboard.proxy.call.UnaryHandler.Reply;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -62,6 +63,8 @@ final class KvRequests implements KvService {
         AnswerBuffer buffer = request.getRangeEnd().isEmpty() ? null : reply.buffer();
         if (buffer == null) {
             kv.range(context, request, reply);
+        } else if (buffer instanceof RowBuffer rows) {
+            new LongRange(kv, context, request, rows, reply).start();
         } else {
             kv.range(context, request, buffer, reply);
         }

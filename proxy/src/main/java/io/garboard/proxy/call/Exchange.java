@@ -68,6 +68,17 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
          */
         int send(O response, @Nullable AnswerBuffer rows);
 
+        /**
+         * Sends the kept rows as the next part of one message, and empties the buffer. Only for a transport whose {@link
+         * #newBuffer} is a {@link RowBuffer}.
+         *
+         * @param messageBytes the size of the whole message for its first part, otherwise 0
+         * @param tail the message's other fields for its last part, otherwise null
+         */
+        default void sendPart(RowBuffer rows, int messageBytes, @Nullable O tail) {
+            throw new UnsupportedOperationException("this transport sends whole messages");
+        }
+
         /** Sends several responses in one write. */
         void send(List<O> responses);
 

@@ -55,6 +55,11 @@ public interface HttpStream {
     /** Takes over {@code messages}, which are in their frames. */
     void send(ByteBuf messages);
 
+    /** Takes over a part of a message, and sends it at once also if the response has only that message. */
+    default void sendPart(ByteBuf part) {
+        send(part);
+    }
+
     /** Ends the response: called once, and nothing after it. */
     void end(Status status);
 

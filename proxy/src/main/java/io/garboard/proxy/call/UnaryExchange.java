@@ -5,6 +5,7 @@ import io.garboard.core.error.EtcdError;
 import io.garboard.core.row.AnswerBuffer;
 import io.garboard.proxy.transport.ClientConnection;
 import io.grpc.Status;
+import java.util.Objects;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +22,9 @@ public final class UnaryExchange<I extends MessageLite, O extends MessageLite> e
     private @Nullable AnswerBuffer rows;
     /** Whether {@link ActiveCalls} counts this call as in flight. */
     private boolean counted;
+
+    /** Set while the next part of a response waits for the client. */
+    private @Nullable Runnable nextPart;
 
     UnaryExchange(Opening<O> opening, Predicate<I> servedByLearner, UnaryHandler<I, O> handler) {
         super(opening);
@@ -91,6 +95,81 @@ public final class UnaryExchange<I extends MessageLite, O extends MessageLite> e
         });
     }
 
+    @Override
+    public void succeed(O tail, UnaryHandler.DroppedRows rest) {
+        onEventLoop(() -> {
+            RowBuffer first = (RowBuffer) Objects.requireNonNull(rows);
+            long messageBytes = first.keptBytes() + first.droppedBytes() + tail.getSerializedSize();
+            if (!isOpen() || messageBytes > Integer.MAX_VALUE) {
+                respond(GrpcErrors.answerTooLarge(messageBytes), null);
+                return;
+            }
+            memberResponded();
+            rows = null;
+            Parts parts = new Parts(tail, rest, first.droppedBytes());
+            opening.counts().messageSent((int) messageBytes);
+            transport.sendPart(first, (int) messageBytes, null);
+            parts.awaitClient();
+        });
+    }
+
+    @Override
+    protected void ready() {
+        Runnable next = nextPart;
+        nextPart = null;
+        if (next != null) {
+            laterOnEventLoop(next);
+        }
+    }
+
+    /** Sends the rest of a message, and holds one part of it at a time. */
+    private final class Parts {
+        private final O tail;
+        private final UnaryHandler.DroppedRows source;
+        private long leftBytes;
+
+        Parts(O tail, UnaryHandler.DroppedRows source, long leftBytes) {
+            this.tail = tail;
+            this.source = source;
+            this.leftBytes = leftBytes;
+        }
+
+        void awaitClient() {
+            nextPart = this::read;
+            responseSent();
+        }
+
+        private void read() {
+            if (isOpen()) {
+                RowBuffer part = (RowBuffer) Objects.requireNonNull(buffer());
+                submit(() -> source.next(part, then(last -> onEventLoop(() -> send(part, last)))), 0);
+            }
+        }
+
+        private void send(RowBuffer part, boolean last) {
+            leftBytes -= part.keptBytes();
+            if (!isOpen() || leftBytes < 0 || last != (leftBytes == 0)) {
+                respond(
+                        Status.INTERNAL.withDescription("garboard: the range changed while it was sent; read it again"),
+                        null);
+                return;
+            }
+            releaseSlot();
+            rows = null;
+            transport.sendPart(part, 0, last ? tail : null);
+            if (last) {
+                end(Status.OK);
+            } else {
+                awaitClient();
+            }
+        }
+    }
+
+    @Override
+    public void executeLater(Runnable task) {
+        laterOnEventLoop(task);
+    }
+
     /** The error that replaces a dropped response. For a write, it must say that the write was applied. */
     private EtcdError droppedResponseError() {
         return context().isProposed() ? EtcdError.ANSWER_TOO_LARGE_APPLIED : EtcdError.TOO_MANY_REQUESTS;
@@ -122,12 +201,16 @@ public final class UnaryExchange<I extends MessageLite, O extends MessageLite> e
         respond(GrpcErrors.unexpected(cause), null);
     }
 
-    private void respond(Status status, @Nullable O response) {
+    private void memberResponded() {
         if (slot.isRunning()) {
             uncount();
             releaseSlot();
             calls().reportIfSlow(method, context(), metrics.startedNanos());
         }
+    }
+
+    private void respond(Status status, @Nullable O response) {
+        memberResponded();
         AnswerBuffer buffered = rows;
         rows = null;
         if (response != null && isOpen()) {

@@ -20,5 +20,18 @@ public interface UnaryHandler<I, O> {
         /** Where a long response is put together, for this one reply; null if its rows must all be in the message. */
         @Nullable
         AnswerBuffer buffer();
+
+        /** Succeeds with a response whose {@link #buffer} has dropped rows. They are fetched as the client takes the others. */
+        void succeed(O tail, DroppedRows rest);
+
+        /** Queues a task on the event loop. */
+        void executeLater(Runnable task);
+    }
+
+    /** Reads again what a {@link RowBuffer} has dropped. */
+    @FunctionalInterface
+    interface DroppedRows {
+        /** Puts the next rows into an empty buffer. The callback gets whether they are the last. */
+        void next(RowBuffer buffer, ResponseCallback<Boolean> callback);
     }
 }

@@ -1,124 +1,218 @@
 package io.garboard.proxy.grpc;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.MessageLite;
+import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
-import io.garboard.core.row.AnswerBuffer;
+import io.garboard.core.row.KeyValueRow;
 import io.garboard.etcd.wire.RangeResponse;
-import io.garboard.proxy.ConnectionLimits;
-import io.garboard.proxy.call.GrpcErrors;
+import io.garboard.etcd.wire.RangeStreamResponse;
+import io.garboard.proxy.call.RowBuffer;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.CompositeByteBuf;
-import io.netty.buffer.UnpooledDirectByteBuf;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A long answer in pieces of pooled memory, each of which is sent as it is. One large buffer would be allocated and zeroed
- * anew for every list, since it is larger than what a pool keeps.
- *
- * <p>The first piece begins with the gRPC frame's header, which is filled in at the end. Filled by one thread and then
- * handed to another; whoever has it calls {@link #finish} or {@link #clear}.
+ * The rows of a response, in pieces of direct memory that are sent as they are. It keeps the first megabyte in any case, and
+ * further rows for as long as the {@link PiecePool} has pieces. Filled by one thread and then handed to another, which calls
+ * {@link #finish}, {@link #part} or {@link #clear}.
  */
-final class AnswerPieces implements AnswerBuffer {
+final class AnswerPieces implements RowBuffer {
 
     private static final int FIRST_BYTES = 64 * 1024;
-    private static final byte ROW_TAG =
-            (byte) (RangeResponse.KVS_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED);
-    private static final int ROW_START_BYTES_MAX = 6;
+    private static final int KEPT_BYTES_MIN = 1 << 20;
+    private static final byte ROW_TAG = tag(RangeResponse.KVS_FIELD_NUMBER);
+    private static final byte CHUNK_TAG = tag(RangeStreamResponse.RANGE_RESPONSE_FIELD_NUMBER);
+    /** A tag and a length. */
+    private static final int FIELD_START_BYTES_MAX = 6;
+    /** Left free in the first piece for the frame's header, and the start of a chunk. */
+    private static final int HEAD_BYTES = MessageReader.HEADER_BYTES + FIELD_START_BYTES_MAX;
 
     private final ByteBufAllocator allocator;
-    private final Pool pool;
+    private final PiecePool pool;
     private final List<ByteBuf> pieces = new ArrayList<>();
+
+    private long keptBytesMin = KEPT_BYTES_MIN;
+    private long keptBytesMax = Long.MAX_VALUE;
     private @Nullable ByteBuffer room;
+    private int lastRowStart;
+    private int lastRowBytes;
+    private int keptRows;
+    private long keptBytes;
+    private long droppedRows;
+    private long droppedBytes;
+    /** For engines that copy a row which is dropped. */
+    private ByteBuffer scratch = ByteBuffer.allocate(0);
 
-    /** Of the pool's limit on answers that are being read. */
-    private long reservedBytes;
-
-    AnswerPieces(ByteBufAllocator allocator, Pool pool) {
+    AnswerPieces(ByteBufAllocator allocator, PiecePool pool) {
         this.allocator = allocator;
         this.pool = pool;
     }
 
-    boolean isEmpty() {
-        return pieces.isEmpty();
+    private static byte tag(int field) {
+        return (byte) (field << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED);
     }
 
-    /** Room behind the start of a field {@code kvs} of a range's response: its tag, which is one byte, and its length. */
-    @Override
-    public ByteBuffer room(int sizeBytes) {
-        if (room != null && room.remaining() < ROW_START_BYTES_MAX + sizeBytes) {
-            int pieceBytes = Math.max(Pool.PIECE_BYTES, ROW_START_BYTES_MAX + sizeBytes);
-            pool.reserve(pieceBytes);
-            reservedBytes += pieceBytes;
-        }
-        ByteBuffer current = open(ROW_START_BYTES_MAX + sizeBytes).put(ROW_TAG);
+    private static int fieldBytes(int sizeBytes) {
+        return 1 + CodedOutputStream.computeUInt32SizeNoTag(sizeBytes) + sizeBytes;
+    }
+
+    private static ByteBuffer startField(ByteBuffer target, byte tag, int sizeBytes) {
+        target.put(tag);
         int rest = sizeBytes;
         while (rest >= 0x80) {
-            current.put((byte) (rest | 0x80));
+            target.put((byte) (rest | 0x80));
             rest >>>= 7;
         }
-        return current.put((byte) rest);
+        return target.put((byte) rest);
     }
 
-    private ByteBuffer open(int sizeBytes) {
+    @Override
+    public void keepUpTo(int bytes) {
+        keptBytesMin = bytes;
+        keptBytesMax = bytes;
+    }
+
+    @Override
+    public ByteBuffer room(int sizeBytes) {
+        ByteBuffer kept = keep(sizeBytes);
+        if (kept != null) {
+            return kept;
+        }
+        if (scratch.capacity() < sizeBytes) {
+            scratch = ByteBuffer.allocate(sizeBytes + sizeBytes / 4);
+        }
+        return scratch.clear();
+    }
+
+    @Override
+    public void take(ByteBuffer memory, int offset, int sizeBytes) {
+        ByteBuffer kept = keep(sizeBytes);
+        if (kept != null) {
+            kept.put(kept.position(), memory, offset, sizeBytes).position(kept.position() + sizeBytes);
+        }
+    }
+
+    /** Where the next row goes; null if it is dropped. */
+    private @Nullable ByteBuffer keep(int sizeBytes) {
+        int fieldBytes = fieldBytes(sizeBytes);
+        ByteBuffer target =
+                droppedRows > 0 || keptBytes >= keptBytesMax ? null : open(fieldBytes, keptBytes < keptBytesMin);
+        if (target == null) {
+            droppedRows++;
+            droppedBytes += fieldBytes;
+            return null;
+        }
+        keptRows++;
+        keptBytes += fieldBytes;
+        lastRowStart = startField(target, ROW_TAG, sizeBytes).position();
+        lastRowBytes = sizeBytes;
+        return target;
+    }
+
+    /** Null if that takes memory beyond the pool's, and is not {@code required}. */
+    private @Nullable ByteBuffer open(int sizeBytes, boolean required) {
         ByteBuffer current = room;
-        if (current == null || current.remaining() < sizeBytes) {
-            countPiece();
-            current = openPiece(sizeBytes);
-            room = current;
+        if (current != null && current.remaining() >= sizeBytes) {
+            return current;
         }
-        return current;
-    }
-
-    private ByteBuffer openPiece(int sizeBytes) {
-        ByteBuf piece;
-        int start = 0;
-        if (pieces.isEmpty()) {
-            start = MessageReader.HEADER_BYTES;
-            piece = allocator.directBuffer(Math.max(FIRST_BYTES, start + sizeBytes));
-        } else {
-            piece = sizeBytes <= Pool.PIECE_BYTES ? pool.take(allocator) : allocator.directBuffer(sizeBytes);
+        int start = pieces.isEmpty() ? HEAD_BYTES : 0;
+        ByteBuf piece = start == 0 && sizeBytes <= PiecePool.PIECE_BYTES ? pool.take(allocator) : null;
+        if (piece == null && !required) {
+            return null;
         }
+        if (piece == null) {
+            piece = allocator.directBuffer(
+                    Math.max(start == 0 ? PiecePool.PIECE_BYTES / 2 : FIRST_BYTES, start + sizeBytes));
+        }
+        endPiece();
         pieces.add(piece);
-        ByteBuffer memory = piece.nioBuffer(0, piece.capacity());
-        return memory.position(start);
+        room = piece.nioBuffer(0, piece.capacity()).position(start);
+        return room;
     }
 
-    private void countPiece() {
+    private void endPiece() {
         if (room != null) {
             pieces.get(pieces.size() - 1).writerIndex(room.position());
         }
     }
 
-    /**
-     * The frame of one message: what was put in, and then {@code rest}. Nothing is left here. It is one object, since the
-     * HTTP library joins those of an answer by copying.
-     */
+    @Override
+    public int keptRows() {
+        return keptRows;
+    }
+
+    @Override
+    public long keptBytes() {
+        return keptBytes;
+    }
+
+    @Override
+    public ByteString lastKeptKey() {
+        ByteBuffer row = Objects.requireNonNull(room).slice(lastRowStart, lastRowBytes);
+        return ByteString.copyFrom(
+                KeyValueRow.keyOf(UnsafeByteOperations.unsafeWrap(row)).toByteArray());
+    }
+
+    @Override
+    public long droppedRows() {
+        return droppedRows;
+    }
+
+    @Override
+    public long droppedBytes() {
+        return droppedBytes;
+    }
+
+    /** The frame of one message: the kept rows, and then the rest of a range's response or of a RangeStream's chunk. */
     ByteBuf finish(MessageLite rest) {
+        ByteBuffer head = ByteBuffer.allocate(HEAD_BYTES).position(MessageReader.HEADER_BYTES);
+        MessageLite tail = rest instanceof RangeStreamResponse chunk ? chunk.getRangeResponse() : rest;
+        int sizeBytes = Math.toIntExact(keptBytes + tail.getSerializedSize());
+        if (rest instanceof RangeStreamResponse) {
+            startField(head, CHUNK_TAG, sizeBytes);
+            sizeBytes = fieldBytes(sizeBytes);
+        }
+        return handOver(head.putInt(1, sizeBytes).flip(), tail);
+    }
+
+    /** The kept rows as a part of a message; see {@link Exchange.Transport#sendPart}. */
+    ByteBuf part(int messageBytes, @Nullable MessageLite tail) {
+        return handOver(
+                messageBytes == 0
+                        ? ByteBuffer.allocate(0)
+                        : ByteBuffer.allocate(MessageReader.HEADER_BYTES).putInt(1, messageBytes),
+                tail);
+    }
+
+    /** Returns one object, since the HTTP library joins those of a response by copying. */
+    private ByteBuf handOver(ByteBuffer head, @Nullable MessageLite tail) {
         try {
-            long size = sizeBytes() + rest.getSerializedSize();
-            if (size > Integer.MAX_VALUE - MessageReader.HEADER_BYTES) {
-                throw GrpcErrors.answerTooLarge(size).asRuntimeException();
+            int tailBytes = tail == null ? 0 : tail.getSerializedSize();
+            ByteBuffer target = Objects.requireNonNull(open(tailBytes, true));
+            if (tail != null) {
+                CodedOutputStream out = CodedOutputStream.newInstance(target.slice(target.position(), tailBytes));
+                tail.writeTo(out);
+                target.position(target.position() + tailBytes);
             }
-            append(rest);
-            countPiece();
-            pieces.get(0).setByte(0, 0).setInt(1, (int) size);
+            endPiece();
+            int start = HEAD_BYTES - head.remaining();
+            pieces.get(0).setBytes(start, head).readerIndex(start);
             ByteBuf frame = pieces.size() == 1 ? pieces.get(0) : joined();
             pieces.clear();
-            clear();
             return frame;
-        } catch (RuntimeException | OutOfMemoryError e) {
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } finally {
             clear();
-            throw e;
         }
     }
 
@@ -128,108 +222,14 @@ final class AnswerPieces implements AnswerBuffer {
         return frame;
     }
 
-    private void append(MessageLite message) {
-        int size = message.getSerializedSize();
-        ByteBuffer target = open(size);
-        try {
-            ByteBuffer exact = target.slice(target.position(), size);
-            message.writeTo(CodedOutputStream.newInstance(exact));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        target.position(target.position() + size);
-    }
-
-    /** The bytes that were put in so far. */
-    long sizeBytes() {
-        countPiece();
-        long bytes = 0;
-        for (ByteBuf piece : pieces) {
-            bytes += piece.readableBytes();
-        }
-        return Math.max(0, bytes - MessageReader.HEADER_BYTES);
-    }
-
     @Override
     public void clear() {
         room = null;
-        pool.readingBytes.addAndGet(-reservedBytes);
-        reservedBytes = 0;
+        keptRows = 0;
+        keptBytes = 0;
+        droppedRows = 0;
+        droppedBytes = 0;
         pieces.forEach(ByteBuf::release);
         pieces.clear();
-    }
-
-    /**
-     * Memory for the pieces of long answers, all of one size, used again as soon as it has been sent. Netty's allocator
-     * gives a list of 10 MB memory that is new each time, and Java zeroes new memory. Thread-safe.
-     *
-     * <p>There are so many at most, whether they are in use or not; an answer that needs more gets memory of Netty's, which
-     * is given back when it has been sent.
-     */
-    static final class Pool {
-
-        static final int PIECE_BYTES = 512 * 1024;
-
-        static final int PIECES_MAX = 48;
-
-        /** The last one that came back is the first to go: the caches still have it. */
-        private final Deque<ByteBuffer> idle = new ArrayDeque<>(PIECES_MAX);
-
-        private final long readingBytesMax;
-        private final AtomicLong readingBytes = new AtomicLong();
-        private int made;
-
-        /** The last quarter of direct memory is for requests, and for answers on their way out. */
-        Pool() {
-            this(ConnectionLimits.directMemoryBytes() / 4 * 3);
-        }
-
-        Pool(long readingBytesMax) {
-            this.readingBytesMax = readingBytesMax;
-        }
-
-        /** Fails as the allocation would, but before other connections find no memory either. */
-        private void reserve(int bytes) {
-            if (readingBytes.addAndGet(bytes) > readingBytesMax) {
-                readingBytes.addAndGet(-bytes);
-                throw new OutOfMemoryError("range responses exceed " + readingBytesMax + " bytes of direct memory");
-            }
-        }
-
-        /** A piece of {@link #PIECE_BYTES}, with whatever was in it before. Its memory comes back when it is released. */
-        ByteBuf take(ByteBufAllocator allocator) {
-            ByteBuffer memory = memory();
-            return memory == null ? allocator.directBuffer(PIECE_BYTES) : new Piece(allocator, memory);
-        }
-
-        private synchronized @Nullable ByteBuffer memory() {
-            ByteBuffer memory = idle.pollFirst();
-            if (memory == null && made < PIECES_MAX) {
-                memory = ByteBuffer.allocateDirect(PIECE_BYTES);
-                made++;
-            }
-            return memory;
-        }
-
-        private synchronized void giveBack(ByteBuffer memory) {
-            idle.addFirst(memory);
-        }
-
-        private final class Piece extends UnpooledDirectByteBuf {
-
-            private final ByteBuffer memory;
-
-            Piece(ByteBufAllocator allocator, ByteBuffer memory) {
-                super(allocator, memory, PIECE_BYTES);
-                this.memory = memory;
-                clear();
-            }
-
-            @Override
-            protected void deallocate() {
-                super.deallocate();
-                giveBack(memory);
-            }
-        }
     }
 }

@@ -9,6 +9,7 @@ import io.garboard.core.service.Caller;
 import io.garboard.proxy.call.GrpcErrors;
 import io.garboard.proxy.call.HttpCall;
 import io.garboard.proxy.call.Methods.Method;
+import io.garboard.proxy.call.RowBuffer;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -21,14 +22,14 @@ import org.jspecify.annotations.Nullable;
 final class GrpcCall<I extends Message, O extends MessageLite> extends HttpCall<I, O> {
 
     private final MessageReader reader;
-    private final AnswerPieces.Pool pieces;
+    private final PiecePool pieces;
     /** As in grpc-go, a message that has to be the only one is held back until it is clear that it is. */
     private @Nullable I only;
 
     private int onlyBytes;
 
     /** As in etcd, what comes after the one message of a unary call is not looked at. */
-    GrpcCall(Method<I, O> method, Start start, MessageReader reader, AnswerPieces.Pool pieces) {
+    GrpcCall(Method<I, O> method, Start start, MessageReader reader, PiecePool pieces) {
         super(method, start, reader, method.isUnary());
         this.reader = reader;
         this.pieces = pieces;
@@ -105,12 +106,17 @@ final class GrpcCall<I extends Message, O extends MessageLite> extends HttpCall<
 
     @Override
     public int send(O message, @Nullable AnswerBuffer rows) {
-        ByteBuf frame = rows instanceof AnswerPieces read && !read.isEmpty()
+        ByteBuf frame = rows instanceof AnswerPieces read && read.keptRows() > 0
                 ? read.finish(message)
                 : GrpcResponse.frame(message, start.allocator());
         int sizeBytes = frame.readableBytes() - MessageReader.HEADER_BYTES;
         send(frame);
         return sizeBytes;
+    }
+
+    @Override
+    public void sendPart(RowBuffer rows, int messageBytes, @Nullable O tail) {
+        start.stream().sendPart(((AnswerPieces) rows).part(messageBytes, tail));
     }
 
     @Override
@@ -120,6 +126,6 @@ final class GrpcCall<I extends Message, O extends MessageLite> extends HttpCall<
 
     @Override
     public long sizeBytes(O message, @Nullable AnswerBuffer rows) {
-        return message.getSerializedSize() + (rows instanceof AnswerPieces read ? read.sizeBytes() : 0);
+        return message.getSerializedSize() + (rows instanceof AnswerPieces read ? read.keptBytes() : 0);
     }
 }

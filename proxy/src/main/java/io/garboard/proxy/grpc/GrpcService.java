@@ -62,7 +62,7 @@ public final class GrpcService implements FrameService {
     private final Map<String, Method<?, ?>> byPath = new HashMap<>();
     private final int maxMessageBytes;
     private final Callers callers;
-    private final AnswerPieces.Pool pieces = new AnswerPieces.Pool();
+    private final PiecePool pieces = new PiecePool();
 
     public GrpcService(Methods methods, int maxMessageBytes, Callers callers) {
         this.methods = methods;

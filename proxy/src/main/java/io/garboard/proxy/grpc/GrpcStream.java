@@ -173,8 +173,13 @@ final class GrpcStream implements HttpStream {
     public void send(ByteBuf messages) {
         if (hasOneMessage) {
             message = messages;
-            return;
+        } else {
+            sendPart(messages);
         }
+    }
+
+    @Override
+    public void sendPart(ByteBuf messages) {
         if (!mayWrite()) {
             messages.release();
             return;

@@ -5,6 +5,7 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import com.linecorp.armeria.common.Flags;
 import com.linecorp.armeria.common.util.EventLoopGroups;
 import com.linecorp.armeria.common.util.ThreadFactories;
+import io.garboard.proxy.ConnectionLimits;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.IoEventLoop;
 import io.netty.channel.IoHandlerFactory;
@@ -31,9 +32,10 @@ public final class EventLoops {
                 : new Workers(threads, ThreadFactories.newEventLoopThreadFactory(name, true), handlers);
     }
 
-    /** One for each processor. */
+    /** One for each processor, as far as direct memory goes: each keeps buffers of its own. */
     public static EventLoops ofProxy() {
-        return new EventLoops(Runtime.getRuntime().availableProcessors(), "garboard-proxy");
+        long byMemory = Math.max(2, ConnectionLimits.directMemoryBytes() / (48 << 20));
+        return new EventLoops((int) Math.min(Runtime.getRuntime().availableProcessors(), byMemory), "garboard-proxy");
     }
 
     public EventLoopGroup group() {

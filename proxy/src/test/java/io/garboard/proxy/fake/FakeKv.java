@@ -45,6 +45,9 @@ public final class FakeKv implements KvService {
     /** More rows than this are too large an answer, if they are not put into a buffer. */
     public volatile int rowsMax = Integer.MAX_VALUE;
 
+    /** A member does, and an upstream does not. */
+    public volatile boolean usesBuffer = true;
+
     /** If set, thrown at the caller. */
     public volatile @Nullable RuntimeException crash;
 
@@ -113,6 +116,10 @@ public final class FakeKv implements KvService {
             RangeRequest request,
             AnswerBuffer buffer,
             ResponseCallback<RangeResponse> callback) {
+        if (!usesBuffer) {
+            range(context, request, callback);
+            return;
+        }
         ranges.add(request);
         read(context, callback, () -> {
             RangeResponse whole = range(request);

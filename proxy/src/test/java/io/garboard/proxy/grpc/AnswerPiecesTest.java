@@ -1,9 +1,9 @@
 package io.garboard.proxy.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.wire.RangeResponse;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -22,7 +22,7 @@ final class AnswerPiecesTest {
     private static final int ROUNDS = 60;
 
     private final ByteBufAllocator allocator = UnpooledByteBufAllocator.DEFAULT;
-    private final AnswerPieces.Pool pool = new AnswerPieces.Pool();
+    private final PiecePool pool = new PiecePool(48 << 20);
 
     /** Answers of all sizes, several held at a time, each equal to what was put in when its turn to be sent comes. */
     @Test
@@ -34,7 +34,7 @@ final class AnswerPiecesTest {
             ByteArrayOutputStream message = new ByteArrayOutputStream();
             AnswerPieces pieces = new AnswerPieces(allocator, pool);
             for (int i = random.nextInt(200); i >= 0; i--) {
-                byte[] row = new byte[random.nextInt(10) == 0 ? random.nextInt(700_000) : random.nextInt(3_000)];
+                byte[] row = new byte[random.nextInt(10) == 0 ? random.nextInt(500_000) : random.nextInt(3_000)];
                 random.nextBytes(row);
                 pieces.room(row.length).put(row);
                 message.writeBytes(field(row));
@@ -91,41 +91,33 @@ final class AnswerPiecesTest {
         assertThat(part.release()).isTrue();
         ByteBuf again = pool.take(allocator);
         assertThat(again.readableBytes()).isZero();
-        assertThat(again.writableBytes()).isEqualTo(AnswerPieces.Pool.PIECE_BYTES);
+        assertThat(again.writableBytes()).isEqualTo(PiecePool.PIECE_BYTES);
         assertThat(again.getByte(0)).as("the memory that came back").isEqualTo((byte) 1);
         List.of(second, third, again).forEach(ByteBuf::release);
     }
 
-    /** What goes beyond the pool's own pieces must not be left to the garbage collector, which does not see its size. */
     @Test
-    void there_are_so_many_pieces_at_most_and_what_goes_beyond_is_given_back_at_once() {
-        UnpooledByteBufAllocator counting = new UnpooledByteBufAllocator(true);
-        for (int round = 0; round < 3; round++) {
-            List<ByteBuf> pieces = new ArrayList<>();
-            for (int i = 0; i < AnswerPieces.Pool.PIECES_MAX + 12; i++) {
-                pieces.add(pool.take(counting));
-            }
-            assertThat(counting.metric().usedDirectMemory()).isEqualTo(12L * AnswerPieces.Pool.PIECE_BYTES);
-            pieces.forEach(ByteBuf::release);
-            assertThat(counting.metric().usedDirectMemory()).isZero();
-        }
-    }
-
-    @Test
-    void answers_that_are_being_read_share_a_limit() {
-        int whole = AnswerPieces.Pool.PIECE_BYTES;
-        AnswerPieces.Pool small = new AnswerPieces.Pool(2L * whole);
-        AnswerPieces first = new AnswerPieces(allocator, small);
-        AnswerPieces second = new AnswerPieces(allocator, small);
-        byte[] row = new byte[whole - 100];
+    void rowsBeyondThePoolAreCountedAndTheFirstMegabyteIsAlwaysKept() {
+        PiecePool small = new PiecePool(8L * PiecePool.PIECE_BYTES);
+        byte[] row = KeyValue.newBuilder()
+                .setKey(ByteString.copyFromUtf8("key"))
+                .setValue(ByteString.copyFrom(new byte[100_000]))
+                .build()
+                .toByteArray();
         for (int round = 0; round < 2; round++) {
-            for (int i = 0; i < 3; i++) {
-                first.room(row.length).put(row);
+            AnswerPieces first = new AnswerPieces(allocator, small);
+            AnswerPieces second = new AnswerPieces(allocator, small);
+            for (AnswerPieces pieces : List.of(first, second)) {
+                for (int i = 0; i < 100; i++) {
+                    pieces.room(row.length).put(row);
+                }
+                assertThat(pieces.keptRows() + pieces.droppedRows()).isEqualTo(100);
+                assertThat(pieces.keptBytes() + pieces.droppedBytes()).isEqualTo(100L * field(row).length);
+                assertThat(pieces.lastKeptKey().toStringUtf8()).isEqualTo("key");
             }
-            second.room(row.length).put(row);
-            assertThatThrownBy(() -> second.room(row.length)).isInstanceOf(OutOfMemoryError.class);
-            first.finish(RangeResponse.getDefaultInstance()).release();
-            second.room(row.length).put(row);
+            assertThat(first.keptRows()).isEqualTo(41);
+            assertThat(second.keptRows()).isEqualTo(11);
+            first.part(0, null).release();
             second.clear();
         }
     }

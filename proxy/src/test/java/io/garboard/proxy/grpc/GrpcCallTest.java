@@ -40,7 +40,7 @@ final class GrpcCallTest implements RandomCalls.Framing {
     @Override
     public HttpCall<PutRequest, PutResponse> call(Method<PutRequest, PutResponse> method, HttpCall.Start start) {
         MessageReader reader = new MessageReader(start.allocator(), RandomCalls.MAX_BYTES, null);
-        return new GrpcCall<>(method, start, reader, new AnswerPieces.Pool());
+        return new GrpcCall<>(method, start, reader, new PiecePool());
     }
 
     @Override

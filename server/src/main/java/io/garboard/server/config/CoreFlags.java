@@ -20,7 +20,6 @@ import io.garboard.core.storage.Tables;
 import io.garboard.core.task.HeapShare;
 import io.garboard.core.wal.WalIdentity;
 import io.garboard.core.watch.WatchConfig;
-import io.garboard.proxy.ConnectionLimits;
 import io.garboard.proxy.RequestLimits;
 import io.garboard.server.config.FeatureGates.Gate;
 import io.garboard.server.flags.FlagException;
@@ -40,10 +39,12 @@ import java.util.regex.Pattern;
  */
 public final class CoreFlags {
 
-    /** With little memory, lists that are read at the same time would be refused, so they take turns. */
-    private static final int READ_THREADS = ConnectionLimits.directMemoryBytes() < 128L << 20
-            ? 1
-            : Math.max(2, Runtime.getRuntime().availableProcessors());
+    /** Each holds a view of the engine, and the positions of the rows that it reads. */
+    private static final int READ_THREADS = (int) Math.max(
+            2,
+            Math.min(
+                    Runtime.getRuntime().availableProcessors(),
+                    Runtime.getRuntime().maxMemory() / (64 << 20)));
     /** Beside the key index, which is most of what is in the heap, and rows on their way to the engine. */
     private static final long ANSWER_BYTES = Runtime.getRuntime().maxMemory() / 4;
 

@@ -1,47 +1,116 @@
 package io.garboard.conformance.limits;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.garboard.conformance.harness.EncryptionFiles;
 import io.garboard.conformance.harness.EtcdClient;
 import io.garboard.conformance.harness.Insist;
 import io.garboard.conformance.harness.ProcessLimits;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
+import io.garboard.etcd.rpc.KVGrpc;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.RangeRequest;
+import io.garboard.etcd.rpc.RangeResponse;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** With the memory of the smallest container. */
+/** Lists that exceed all memory of the smallest container, from a member and through a proxy. */
 @Tag("conformance")
 class LargeListTest {
 
-    private static final ByteString ALL = ByteString.copyFrom(new byte[1]);
-    private static final ByteString VALUE = ByteString.copyFrom(new byte[100_000]);
+    private static final int ROWS = 2_100;
+    private static final RangeRequest LIST = RangeRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8("/s/"))
+            .setRangeEnd(ByteString.copyFromUtf8("/s0"))
+            .build();
+
+    @TempDir
+    private Path directory;
 
     @ParameterizedTest
     @EnumSource(names = {"GARBOARD_LMDB", "GARBOARD_SQLITE"})
-    void aListBeyondDirectMemoryIsRefusedAndLeavesNothingBehind(ServerKind kind) throws Exception {
-        try (ServerProcess server = ServerProcess.launch(kind, new ProcessLimits(56, 60, 0), List.of());
-                EtcdClient client = server.connect()) {
-            for (int i = 0; i < 700; i++) {
+    void aMemberSendsThemWhole(ServerKind kind) throws Exception {
+        EncryptionFiles encryption = new EncryptionFiles(directory);
+        encryption.configure(List.of("/s/1"));
+        try (ServerProcess server =
+                ServerProcess.launch(kind, new ProcessLimits(56, 60, 0), List.of(), encryption.flag())) {
+            assertListed(server);
+        }
+    }
+
+    @Test
+    void soDoesAProxy() throws Exception {
+        try (ServerProcess etcd = ServerProcess.launch(ServerKind.ETCD);
+                ServerProcess proxy = ServerProcess.launchInFrontOf(etcd, "proxy", List.of())) {
+            proxy.stop();
+            proxy.environment(
+                    Map.of("_JAVA_OPTIONS", "-Xmx64m -XX:MaxDirectMemorySize=60m -XX:+ExitOnOutOfMemoryError"));
+            proxy.start();
+            assertListed(proxy);
+        }
+    }
+
+    private static ByteString key(int row) {
+        return ByteString.copyFromUtf8("/s/%04d".formatted(row));
+    }
+
+    /** Small values come first, so that a page which fits is followed by one that does not. 85 MB in all. */
+    private static ByteString value(int row) {
+        byte[] value = new byte[row < 1_500 ? 3_000 : row % 20 == 0 ? 900_000 : 95_000];
+        new SplittableRandom(row).nextBytes(value);
+        return ByteString.copyFrom(value);
+    }
+
+    private static void assertListed(ServerProcess server) throws Exception {
+        try (EtcdClient client = server.connect();
+                EtcdClient stalled = server.connect()) {
+            for (int row = 0; row < ROWS; row++) {
                 PutRequest put = PutRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8("k" + i))
-                        .setValue(VALUE)
+                        .setKey(key(row))
+                        .setValue(value(row))
                         .build();
                 Insist.on(() -> client.kv().put(put));
             }
-            RangeRequest.Builder list = RangeRequest.newBuilder().setKey(ALL).setRangeEnd(ALL);
-            for (int round = 0; round < 3; round++) {
-                assertThatThrownBy(() -> client.kv().range(list.setLimit(0).build()))
-                        .hasMessageContainingAll("RESOURCE_EXHAUSTED", "read less at a time");
-                assertThat(client.kv().range(list.setLimit(350).build()).getKvsCount())
-                        .isEqualTo(350);
+            ClientCall<RangeRequest, RangeResponse> unread =
+                    stalled.channel().newCall(KVGrpc.getRangeMethod(), CallOptions.DEFAULT);
+            unread.start(new ClientCall.Listener<>() {}, new Metadata());
+            unread.sendMessage(LIST);
+            unread.halfClose();
+
+            KVGrpc.KVBlockingStub kv =
+                    KVGrpc.newBlockingStub(client.channel()).withMaxInboundMessageSize(Integer.MAX_VALUE);
+            for (int limit : new int[] {0, 2_000}) {
+                RangeRequest list = LIST.toBuilder().setLimit(limit).build();
+                assertRows(Insist.on(() -> kv.range(list)), limit);
+                RangeResponse.Builder merged = RangeResponse.newBuilder();
+                kv.rangeStream(list).forEachRemaining(chunk -> merged.mergeFrom(chunk.getRangeResponse()));
+                assertRows(merged.build(), limit);
             }
+        }
+    }
+
+    private static void assertRows(RangeResponse response, int limit) {
+        assertThat(response.getKvsCount()).isEqualTo(limit == 0 ? ROWS : limit);
+        assertThat(response.getCount()).isEqualTo(ROWS);
+        assertThat(response.getMore()).isEqualTo(limit != 0);
+        assertThat(response.getHeader().getRevision()).isGreaterThan(ROWS);
+        for (int row = 0; row < response.getKvsCount(); row++) {
+            assertThat(response.getKvs(row).getKey().toStringUtf8()).isEqualTo(key(row).toStringUtf8());
+            assertThat(response.getKvs(row).getValue().equals(value(row)))
+                    .as("the value of row %d", row)
+                    .isTrue();
         }
     }
 }

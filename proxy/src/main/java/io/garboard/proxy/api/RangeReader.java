@@ -1,0 +1,208 @@
+package io.garboard.proxy.api;
+
+import com.google.protobuf.ByteString;
+import io.garboard.core.error.EtcdError;
+import io.garboard.core.row.KeyValueRow;
+import io.garboard.core.service.KvService;
+import io.garboard.core.service.RequestContext;
+import io.garboard.core.service.ResponseCallback;
+import io.garboard.etcd.rpc.RangeRequest;
+import io.garboard.etcd.wire.RangeResponse;
+import io.garboard.proxy.call.RowBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads a range in key order, in pages of about a given size. The first page fixes the revision. One page is read at a time, and
+ * its callback may run on any thread.
+ */
+final class RangeReader {
+
+    /** Appended to a key, it makes the next one there can be. */
+    private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
+
+    private static final int FIRST_KEYS = 10;
+    private static final int KEYS_MAX = 1 << 20;
+    /** A member returns up to so many rows without using the buffer. */
+    private static final int FEW_KEYS = 32;
+
+    private static final int KEYS_AHEAD = 8192;
+
+    private final KvService kv;
+    private final RequestContext context;
+    private final RangeRequest range;
+    private final int targetBytes;
+
+    /** The header, count and more of the whole range; null before the first page. */
+    private @Nullable RangeResponse summary;
+
+    private ByteString nextKey;
+    private long leftRows;
+    private int pageKeys = FIRST_KEYS;
+
+    /** Whether pages come from an upstream etcd, which walks to the end of the range for each to count it. */
+    private boolean isCountCostly;
+    /** The keys from {@link #nextKey} on, as far as they are known. They let a page's range end with the page. */
+    private List<ByteString> keysAhead = List.of();
+
+    RangeReader(KvService kv, RequestContext context, RangeRequest range, int targetBytes) {
+        this.kv = kv;
+        this.context = context;
+        this.range = range;
+        this.targetBytes = targetBytes;
+        this.nextKey = range.getKey();
+        this.leftRows = range.getLimit() > 0 ? range.getLimit() : Long.MAX_VALUE;
+    }
+
+    static boolean hasNaturalOrder(RangeRequest range) {
+        return range.getSortOrder() == RangeRequest.SortOrder.NONE
+                || (range.getSortOrder() == RangeRequest.SortOrder.ASCEND
+                        && range.getSortTarget() == RangeRequest.SortTarget.KEY);
+    }
+
+    static boolean hasFilters(RangeRequest range) {
+        return range.getMinModRevision() != 0
+                || range.getMaxModRevision() != 0
+                || range.getMinCreateRevision() != 0
+                || range.getMaxCreateRevision() != 0;
+    }
+
+    /** Continues with the rows that {@code rows} dropped of a whole response, whose other fields are {@code whole}. */
+    void continueAfter(RangeResponse whole, RowBuffer rows) {
+        summary = whole;
+        nextKey = rows.lastKeptKey().concat(ZERO);
+        leftRows = rows.droppedRows();
+        pageKeys = (int) Math.max(1, Math.min(KEYS_MAX, targetBytes * rows.droppedRows() / rows.droppedBytes()));
+    }
+
+    boolean isDone() {
+        return leftRows <= 0;
+    }
+
+    RangeResponse summary() {
+        return Objects.requireNonNull(summary);
+    }
+
+    /** Reads the next page into an empty buffer. Without a buffer, the callback gets the rows. */
+    void next(@Nullable RowBuffer buffer, ResponseCallback<List<ByteString>> callback) {
+        if (isCountCostly && keysAhead.size() <= pageKeys && pageKeys < KEYS_AHEAD / 4 && leftRows > 4L * pageKeys) {
+            RangeRequest keys =
+                    request(Math.min(leftRows, KEYS_AHEAD)).setKeysOnly(true).build();
+            kv.range(context, keys, callback.<RangeResponse>then(response -> {
+                keysAhead = new ArrayList<>();
+                response.getKvsList().forEach(row -> keysAhead.add(KeyValueRow.keyOf(row)));
+                read(buffer, callback);
+            }));
+        } else {
+            read(buffer, callback);
+        }
+    }
+
+    private RangeRequest.Builder request(long keys) {
+        RangeRequest.Builder page = range.toBuilder().setKey(nextKey).setSortTarget(RangeRequest.SortTarget.KEY);
+        if (!range.getCountOnly()) {
+            page.setLimit(keys);
+        }
+        if (summary != null) {
+            // The first page has waited for the member to be up to date, so it has the rest of that revision.
+            page.setSerializable(true)
+                    .setRevision(
+                            range.getRevision() > 0
+                                    ? range.getRevision()
+                                    : summary.getHeader().getRevision());
+        }
+        return page;
+    }
+
+    private void read(@Nullable RowBuffer buffer, ResponseCallback<List<ByteString>> callback) {
+        RangeRequest.Builder page = request(Math.min(leftRows, pageKeys));
+        if (keysAhead.size() > pageKeys) {
+            page.setRangeEnd(keysAhead.get(pageKeys));
+        }
+        ResponseCallback<RangeResponse> onPage = new OnTooLarge<>(
+                callback.<RangeResponse>then(response -> callback.succeed(accept(response, buffer))), () -> {
+                    if (pageKeys == 1) {
+                        callback.fail(EtcdError.ANSWER_TOO_LARGE);
+                    } else {
+                        pageKeys = Math.max(1, pageKeys / 4);
+                        read(buffer, callback);
+                    }
+                });
+        if (buffer == null) {
+            kv.range(context, page.build(), onPage);
+        } else {
+            buffer.clear();
+            buffer.keepUpTo(targetBytes);
+            kv.range(context, page.build(), buffer, onPage);
+        }
+    }
+
+    private List<ByteString> accept(RangeResponse page, @Nullable RowBuffer buffer) {
+        if (summary == null) {
+            long count = page.getCount();
+            boolean more = !range.getCountOnly() && count > leftRows;
+            summary = RangeResponse.newBuilder()
+                    .setHeader(page.getHeader())
+                    .setCount(count)
+                    .setMore(more)
+                    .build();
+            leftRows = range.getCountOnly() ? 0 : Math.min(leftRows, count);
+        }
+        List<ByteString> rows = page.getKvsList();
+        if (buffer == null) {
+            advance(
+                    rows.size(),
+                    page.getSerializedSize(),
+                    rows.isEmpty() ? nextKey : KeyValueRow.keyOf(rows.get(rows.size() - 1)));
+            return rows;
+        }
+        isCountCostly |= rows.size() > FEW_KEYS && !range.getKeysOnly();
+        rows.forEach(buffer::add);
+        advance(
+                buffer.keptRows(),
+                buffer.keptBytes() + buffer.droppedBytes(),
+                buffer.keptRows() == 0 ? nextKey : buffer.lastKeptKey());
+        return List.of();
+    }
+
+    /** Moves past so many rows, of a page that had {@code pageBytes}. */
+    private void advance(int rows, long pageBytes, ByteString lastKey) {
+        leftRows = rows == 0 ? 0 : leftRows - rows;
+        nextKey = lastKey.concat(ZERO);
+        keysAhead = keysAhead.subList(Math.min(rows, keysAhead.size()), keysAhead.size());
+        if (pageBytes > targetBytes) {
+            pageKeys = (int) Math.max(1, Math.min(rows, (long) pageKeys * targetBytes / pageBytes));
+        } else if (pageBytes < targetBytes / 2) {
+            pageKeys = Math.min(KEYS_MAX, pageKeys * 2);
+        }
+    }
+
+    /** Runs {@code smaller} in place of failing with ANSWER_TOO_LARGE. */
+    record OnTooLarge<T>(ResponseCallback<T> callback, Runnable smaller) implements ResponseCallback<T> {
+        @Override
+        public void succeed(T response) {
+            callback.succeed(response);
+        }
+
+        @Override
+        public void fail(EtcdError error) {
+            if (error == EtcdError.ANSWER_TOO_LARGE) {
+                smaller.run();
+            } else {
+                callback.fail(error);
+            }
+        }
+
+        @Override
+        public void fail(EtcdError error, String text) {
+            callback.fail(error, text);
+        }
+
+        @Override
+        public void execute(Runnable task) {
+            callback.execute(task);
+        }
+    }
+}
