@@ -39,15 +39,17 @@ class AdmissionModelTest {
 
     /** How the runaway's keys are spread, and whom that should blame. */
     private enum Shape {
-        NAMESPACE(new Scope("/a", "pods", "runaway", "")),
-        RESOURCE(new Scope("/a", "jobs", "", "")),
-        CONTROL_PLANE(new Scope("/a", "", "", "")),
-        REWRITE(new Scope("/a", "pods", "runaway", ""));
+        NAMESPACE,
+        RESOURCE,
+        CONTROL_PLANE,
+        REWRITE;
 
-        private final Scope blamed;
-
-        Shape(Scope blamed) {
-            this.blamed = blamed;
+        Scope blamed() {
+            return switch (this) {
+                case NAMESPACE, REWRITE -> new Scope("/a", "pods", "runaway", "");
+                case RESOURCE -> new Scope("/a", "jobs", "", "");
+                case CONTROL_PLANE -> new Scope("/a", "", "", "");
+            };
         }
 
         String key(int number) {
@@ -104,7 +106,7 @@ class AdmissionModelTest {
                 store.compact();
             }
         }
-        assertThat(store.last.offenders()).map(Scope::of).as("%s", shape).containsOnly(shape.blamed);
+        assertThat(store.last.offenders()).map(Scope::of).as("%s", shape).containsOnly(shape.blamed());
 
         // Every object terminates before the first is gone, and nothing is compacted meanwhile.
         List<String> objects = written.stream().distinct().toList();

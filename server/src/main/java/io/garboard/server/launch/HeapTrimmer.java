@@ -17,6 +17,9 @@ final class HeapTrimmer {
     /** Up to this much in use, even a collection that stops the server is shorter than a heartbeat interval. */
     private static final long SMALL_HEAP_BYTES = 48L << 20;
 
+    /** More than the launcher's largest young generation, so no load makes use of it. G1 still touches all of it in turn. */
+    private static final long SLACK_BYTES = 192L << 20;
+
     private long collections;
 
     /** The smallest that the heap has been since the last trim. */
@@ -39,17 +42,18 @@ final class HeapTrimmer {
                 .mapToLong(GarbageCollectorMXBean::getCollectionCount)
                 .sum();
         boolean harmless = runtime.totalMemory() - runtime.freeMemory() <= SMALL_HEAP_BYTES || collectsConcurrently();
-        if (isDue(count, runtime.totalMemory(), harmless)) {
+        boolean hasSlack = runtime.freeMemory() > SLACK_BYTES && collectsConcurrently();
+        if (isDue(count, runtime.totalMemory(), harmless, hasSlack)) {
             System.gc();
         }
     }
 
-    /** Called once a period. True once after the heap has grown by a quarter, as soon as collections are rare again. */
-    boolean isDue(long collectionsSoFar, long heapBytes, boolean harmless) {
+    /** Called once a period. True once after the heap has grown by a quarter, as soon as collections are rare or it has slack. */
+    boolean isDue(long collectionsSoFar, long heapBytes, boolean harmless, boolean hasSlack) {
         boolean quiet = collectionsSoFar - collections <= 2;
         collections = collectionsSoFar;
         trimmedBytes = Math.min(trimmedBytes, heapBytes);
-        boolean due = quiet && harmless && heapBytes > trimmedBytes + trimmedBytes / 4;
+        boolean due = (quiet || hasSlack) && harmless && heapBytes > trimmedBytes + trimmedBytes / 4;
         if (due) {
             trimmedBytes = heapBytes;
         }

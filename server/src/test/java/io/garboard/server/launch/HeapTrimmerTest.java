@@ -10,22 +10,31 @@ class HeapTrimmerTest {
 
     @Test
     void aHeapIsTrimmedOnceAfterEachLoad() {
-        assertThat(trimmer.isDue(50, 200, true)).as("under load").isFalse();
-        assertThat(trimmer.isDue(51, 200, true)).isTrue();
-        assertThat(trimmer.isDue(52, 40, true)).as("trimmed").isFalse();
-        assertThat(trimmer.isDue(90, 150, true)).as("under load again").isFalse();
-        assertThat(trimmer.isDue(90, 150, true)).isTrue();
+        assertThat(trimmer.isDue(50, 200, true, false)).as("under load").isFalse();
+        assertThat(trimmer.isDue(51, 200, true, false)).isTrue();
+        assertThat(trimmer.isDue(52, 40, true, false)).as("trimmed").isFalse();
+        assertThat(trimmer.isDue(90, 150, true, false)).as("under load again").isFalse();
+        assertThat(trimmer.isDue(90, 150, true, false)).isTrue();
     }
 
     @Test
     void aHeapThatIsFullOfDataIsNotCollectedOverAndOver() {
-        assertThat(trimmer.isDue(0, 2000, true)).isTrue();
-        assertThat(trimmer.isDue(1, 2000, true)).isFalse();
-        assertThat(trimmer.isDue(1, 2100, true)).isFalse();
+        assertThat(trimmer.isDue(0, 2000, true, false)).isTrue();
+        assertThat(trimmer.isDue(1, 2000, true, false)).isFalse();
+        assertThat(trimmer.isDue(1, 2100, true, false)).isFalse();
     }
 
     @Test
     void aLongPauseIsNotWorthIt() {
-        assertThat(trimmer.isDue(0, 2000, false)).isFalse();
+        assertThat(trimmer.isDue(0, 2000, false, false)).isFalse();
+    }
+
+    @Test
+    void aBusyHeapIsTrimmedOnceIfItHasSlack() {
+        HeapTrimmer busy = new HeapTrimmer();
+
+        assertThat(busy.isDue(100, 800L << 20, true, false)).isFalse();
+        assertThat(busy.isDue(200, 800L << 20, true, true)).isTrue();
+        assertThat(busy.isDue(300, 800L << 20, true, true)).isFalse();
     }
 }
