@@ -4,6 +4,7 @@ import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.MessageLite;
 import io.garboard.client.UpstreamConnection.Opening;
 import io.garboard.core.error.EtcdError;
+import io.garboard.core.service.KvService;
 import io.garboard.etcd.rpc.RangeRequest;
 import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
@@ -31,7 +32,7 @@ final class DirectCall implements UpstreamCall {
     private static final Pattern ESCAPE = Pattern.compile("%(\\p{XDigit}{2})");
 
     /** Range responses above this size share a third of the heap while they arrive. Callers read the others in pages. */
-    private static final int LARGE_RANGE_BYTES = 4 << 20;
+    private static final int LARGE_RANGE_BYTES = 2 << 20;
 
     private static final AtomicLong FREE_RANGE_BYTES =
             new AtomicLong(Runtime.getRuntime().maxMemory() / 3);
@@ -39,7 +40,7 @@ final class DirectCall implements UpstreamCall {
     private final DirectConnection connection;
     private final int stream;
     private final boolean hasOneRequest;
-    private final boolean isRange;
+    private final boolean isPageable;
     private final Listener listener;
     private final byte[] frameHeader = new byte[FRAME_HEADER_BYTES];
     private int frameHeaderBytes;
@@ -55,9 +56,11 @@ final class DirectCall implements UpstreamCall {
         this.connection = connection;
         this.stream = stream;
         this.hasOneRequest = opening.last();
-        this.isRange = opening.request() instanceof RangeRequest range
+        this.isPageable = !opening.own()
+                && opening.request() instanceof RangeRequest range
                 && !range.getRangeEnd().isEmpty()
-                && range.getLimit() != 1;
+                && range.getLimit() != 1
+                && KvService.isPageable(range);
         this.listener = listener;
     }
 
@@ -138,7 +141,7 @@ final class DirectCall implements UpstreamCall {
                 fail(Status.INTERNAL.withDescription("the upstream sent a message that is compressed or too long"));
                 return;
             }
-            if (isRange && length > LARGE_RANGE_BYTES) {
+            if (isPageable && length > LARGE_RANGE_BYTES) {
                 reservedBytes += length;
                 if (FREE_RANGE_BYTES.addAndGet(-length) < 0) {
                     fail(Status.RESOURCE_EXHAUSTED.withDescription(EtcdError.ANSWER_TOO_LARGE.text()));

@@ -4,8 +4,10 @@ import com.google.protobuf.ByteString;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.RequestContext;
+import io.garboard.core.service.ResponseCallback;
 import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.etcd.wire.RangeResponse;
+import io.garboard.proxy.ConnectionLimits;
 import io.garboard.proxy.call.RowBuffer;
 import io.garboard.proxy.call.UnaryHandler.Reply;
 import java.util.List;
@@ -15,26 +17,25 @@ record LongRange(
         KvService kv, RequestContext context, RangeRequest request, RowBuffer buffer, Reply<RangeResponse> reply) {
 
     private static final int PART_BYTES = 1 << 20;
+    private static final long WHOLE_BYTES_MAX = ConnectionLimits.directMemoryBytes() / 8;
 
     void start() {
-        boolean pageable = RangeReader.hasNaturalOrder(request)
-                && request.getSortTarget() == RangeRequest.SortTarget.KEY
-                && !RangeReader.hasFilters(request);
-        if (pageable) {
+        if (KvService.isPageable(request)) {
             kv.range(
                     context,
                     request,
                     buffer,
-                    new RangeReader.OnTooLarge<>(reply.then(this::respond), this::measureByPages));
+                    new RangeReader.OnError<>(
+                            reply.then(this::respond), EtcdError.ANSWER_TOO_LARGE, this::measureByPages));
         } else {
-            kv.range(context, request, buffer, reply);
+            kv.range(context, request, reply);
         }
     }
 
     /** The store could not produce the response in one piece. */
     private void measureByPages() {
         buffer.clear();
-        measure(new RangeReader(kv, context, request, 4 * PART_BYTES));
+        measure(new RangeReader(kv, context, request, PART_BYTES));
     }
 
     private void measure(RangeReader pages) {
@@ -43,7 +44,9 @@ record LongRange(
             return;
         }
         pages.next(null, reply.<List<ByteString>>then(rows -> {
-            rows.forEach(buffer::add);
+            if (!RangeReader.add(rows, buffer, reply)) {
+                return;
+            }
             if (pages.isDone()) {
                 respond(pages.summary());
             } else {
@@ -54,11 +57,13 @@ record LongRange(
 
     private void respond(RangeResponse response) {
         RangeResponse tail = response;
-        // An upstream's rows come on the heap. They would be refused if other responses have taken the room meanwhile.
-        if (response.getKvsCount() > 1
-                && response.getSerializedSize() > PART_BYTES
-                && !context.room().isFree(true, () -> {})) {
-            response.getKvsList().forEach(buffer::add);
+        // An upstream's rows come on the heap, and are sent in one piece only while there is room for that.
+        int sizeBytes = response.getSerializedSize();
+        if (sizeBytes > WHOLE_BYTES_MAX
+                || (sizeBytes > PART_BYTES && !context.room().isFree(true, () -> {}))) {
+            if (!RangeReader.add(response.getKvsList(), buffer, reply)) {
+                return;
+            }
             tail = response.toBuilder().clearKvs().build();
         }
         if (buffer.droppedRows() == 0) {
@@ -67,6 +72,22 @@ record LongRange(
         }
         RangeReader rest = new RangeReader(kv, context, request, PART_BYTES);
         rest.continueAfter(tail, buffer);
-        reply.succeed(tail, (part, callback) -> rest.next(part, callback.map(none -> rest.isDone())));
+        reply.succeed(
+                tail,
+                (part, callback) -> rest.next(
+                        part,
+                        new RangeReader.OnError<>(
+                                callback.map(none -> rest.isDone()), EtcdError.COMPACTED, () -> compacted(callback))));
+    }
+
+    /** A client that asked for the current revision expects no such error, and retries UNAVAILABLE. */
+    private void compacted(ResponseCallback<?> callback) {
+        if (request.getRevision() > 0) {
+            callback.fail(EtcdError.COMPACTED);
+        } else {
+            callback.fail(
+                    EtcdError.UNREACHABLE,
+                    "garboard: the revision was compacted while the range was sent; read it again");
+        }
     }
 }

@@ -56,19 +56,6 @@ final class RangeReader {
         this.leftRows = range.getLimit() > 0 ? range.getLimit() : Long.MAX_VALUE;
     }
 
-    static boolean hasNaturalOrder(RangeRequest range) {
-        return range.getSortOrder() == RangeRequest.SortOrder.NONE
-                || (range.getSortOrder() == RangeRequest.SortOrder.ASCEND
-                        && range.getSortTarget() == RangeRequest.SortTarget.KEY);
-    }
-
-    static boolean hasFilters(RangeRequest range) {
-        return range.getMinModRevision() != 0
-                || range.getMaxModRevision() != 0
-                || range.getMinCreateRevision() != 0
-                || range.getMaxCreateRevision() != 0;
-    }
-
     /** Continues with the rows that {@code rows} dropped of a whole response, whose other fields are {@code whole}. */
     void continueAfter(RangeResponse whole, RowBuffer rows) {
         summary = whole;
@@ -101,7 +88,9 @@ final class RangeReader {
     }
 
     private RangeRequest.Builder request(long keys) {
-        RangeRequest.Builder page = range.toBuilder().setKey(nextKey).setSortTarget(RangeRequest.SortTarget.KEY);
+        // With a sort order, even the natural one, etcd 3.5 reads all values of the range.
+        RangeRequest.Builder page =
+                range.toBuilder().setKey(nextKey).clearSortTarget().clearSortOrder();
         if (!range.getCountOnly()) {
             page.setLimit(keys);
         }
@@ -121,8 +110,14 @@ final class RangeReader {
         if (keysAhead.size() > pageKeys) {
             page.setRangeEnd(keysAhead.get(pageKeys));
         }
-        ResponseCallback<RangeResponse> onPage = new OnTooLarge<>(
-                callback.<RangeResponse>then(response -> callback.succeed(accept(response, buffer))), () -> {
+        ResponseCallback<RangeResponse> onPage = new OnError<>(
+                callback.<RangeResponse>then(response -> {
+                    if (buffer == null || add(response.getKvsList(), buffer, callback)) {
+                        callback.succeed(accept(response, buffer));
+                    }
+                }),
+                EtcdError.ANSWER_TOO_LARGE,
+                () -> {
                     if (pageKeys == 1) {
                         callback.fail(EtcdError.ANSWER_TOO_LARGE);
                     } else {
@@ -151,6 +146,7 @@ final class RangeReader {
             leftRows = range.getCountOnly() ? 0 : Math.min(leftRows, count);
         }
         List<ByteString> rows = page.getKvsList();
+        isCountCostly |= rows.size() > FEW_KEYS && !range.getKeysOnly();
         if (buffer == null) {
             advance(
                     rows.size(),
@@ -158,8 +154,7 @@ final class RangeReader {
                     rows.isEmpty() ? nextKey : KeyValueRow.keyOf(rows.get(rows.size() - 1)));
             return rows;
         }
-        isCountCostly |= rows.size() > FEW_KEYS && !range.getKeysOnly();
-        rows.forEach(buffer::add);
+
         advance(
                 buffer.keptRows(),
                 buffer.keptBytes() + buffer.droppedBytes(),
@@ -179,8 +174,20 @@ final class RangeReader {
         }
     }
 
-    /** Runs {@code smaller} in place of failing with ANSWER_TOO_LARGE. */
-    record OnTooLarge<T>(ResponseCallback<T> callback, Runnable smaller) implements ResponseCallback<T> {
+    /** Adds rows that came on the heap. If direct memory has run out, it fails the callback and returns false. */
+    static boolean add(List<ByteString> rows, RowBuffer buffer, ResponseCallback<?> callback) {
+        try {
+            rows.forEach(buffer::add);
+            return true;
+        } catch (OutOfMemoryError e) {
+            callback.fail(EtcdError.TOO_MANY_REQUESTS);
+            return false;
+        }
+    }
+
+    /** Runs {@code instead} in place of failing with one error. */
+    record OnError<T>(ResponseCallback<T> callback, EtcdError handled, Runnable instead)
+            implements ResponseCallback<T> {
         @Override
         public void succeed(T response) {
             callback.succeed(response);
@@ -188,8 +195,8 @@ final class RangeReader {
 
         @Override
         public void fail(EtcdError error) {
-            if (error == EtcdError.ANSWER_TOO_LARGE) {
-                smaller.run();
+            if (error == handled) {
+                instead.run();
             } else {
                 callback.fail(error);
             }

@@ -66,10 +66,10 @@ final class RangeStreamExchange extends StreamExchange<RangeRequest, RangeStream
         if (error != null) {
             return GrpcErrors.status(error);
         }
-        if (!RangeReader.hasNaturalOrder(range)) {
+        if (!KvService.hasNaturalOrder(range)) {
             return Status.UNIMPLEMENTED.withDescription("RangeStream does not support custom sort orders");
         }
-        return RangeReader.hasFilters(range)
+        return KvService.hasFilters(range)
                 ? Status.UNIMPLEMENTED.withDescription("RangeStream does not support revision filters")
                 : null;
     }

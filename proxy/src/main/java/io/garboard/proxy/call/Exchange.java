@@ -79,6 +79,11 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
             throw new UnsupportedOperationException("this transport sends whole messages");
         }
 
+        /** Sends an unknown field of this size, at least 6 bytes, as the next part of a message. */
+        default void sendPadding(int bytes) {
+            throw new UnsupportedOperationException("this transport sends whole messages");
+        }
+
         /** Sends several responses in one write. */
         void send(List<O> responses);
 

@@ -3,6 +3,7 @@ package io.garboard.proxy.call;
 import com.google.protobuf.MessageLite;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.row.AnswerBuffer;
+import io.garboard.core.service.ResponseCallback;
 import io.garboard.proxy.transport.ClientConnection;
 import io.grpc.Status;
 import java.util.Objects;
@@ -109,7 +110,7 @@ public final class UnaryExchange<I extends MessageLite, O extends MessageLite> e
             Parts parts = new Parts(tail, rest, first.droppedBytes());
             opening.counts().messageSent((int) messageBytes);
             transport.sendPart(first, (int) messageBytes, null);
-            parts.awaitClient();
+            parts.awaitClient(parts::read);
         });
     }
 
@@ -123,7 +124,9 @@ public final class UnaryExchange<I extends MessageLite, O extends MessageLite> e
     }
 
     /** Sends the rest of a message, and holds one part of it at a time. */
-    private final class Parts {
+    private final class Parts implements ResponseCallback<Boolean> {
+        private static final int PADDING_BYTES = 1 << 20;
+
         private final O tail;
         private final UnaryHandler.DroppedRows source;
         private long leftBytes;
@@ -134,34 +137,70 @@ public final class UnaryExchange<I extends MessageLite, O extends MessageLite> e
             this.leftBytes = leftBytes;
         }
 
-        void awaitClient() {
-            nextPart = this::read;
+        void awaitClient(Runnable next) {
+            nextPart = next;
             responseSent();
         }
 
-        private void read() {
+        void read() {
             if (isOpen()) {
                 RowBuffer part = (RowBuffer) Objects.requireNonNull(buffer());
-                submit(() -> source.next(part, then(last -> onEventLoop(() -> send(part, last)))), 0);
+                submit(() -> source.next(part, this), 0);
             }
         }
 
-        private void send(RowBuffer part, boolean last) {
-            leftBytes -= part.keptBytes();
-            if (!isOpen() || leftBytes < 0 || last != (leftBytes == 0)) {
-                respond(
-                        Status.INTERNAL.withDescription("garboard: the range changed while it was sent; read it again"),
-                        null);
+        @Override
+        public void succeed(Boolean last) {
+            onEventLoop(() -> {
+                RowBuffer part = (RowBuffer) Objects.requireNonNull(rows);
+                if (!isOpen() || (last ? part.keptBytes() != leftBytes : part.keptBytes() >= leftBytes)) {
+                    fail(EtcdError.UNREACHABLE, "garboard: the range changed while it was sent; read it again");
+                    return;
+                }
+                releaseSlot();
+                leftBytes -= part.keptBytes();
+                transport.sendPart(part, 0, last ? tail : null);
+                if (last) {
+                    end(Status.OK);
+                } else {
+                    awaitClient(this::read);
+                }
+            });
+        }
+
+        @Override
+        public void fail(EtcdError error) {
+            fail(error, error.text());
+        }
+
+        /** Go's client reports a message that is cut short as an internal error, whatever the status. So it is filled up first. */
+        @Override
+        public void fail(EtcdError error, String text) {
+            onEventLoop(() -> {
+                releaseSlot();
+                Objects.requireNonNull(rows).clear();
+                leftBytes += tail.getSerializedSize();
+                pad(GrpcErrors.status(error).withDescription(text));
+            });
+        }
+
+        private void pad(Status status) {
+            if (!isOpen()) {
                 return;
             }
-            releaseSlot();
-            rows = null;
-            transport.sendPart(part, 0, last ? tail : null);
-            if (last) {
-                end(Status.OK);
+            int bytes = leftBytes < 2 * PADDING_BYTES ? (int) leftBytes : PADDING_BYTES;
+            leftBytes -= bytes;
+            transport.sendPadding(bytes);
+            if (leftBytes == 0) {
+                end(status);
             } else {
-                awaitClient();
+                awaitClient(() -> pad(status));
             }
+        }
+
+        @Override
+        public void execute(Runnable task) {
+            onEventLoop(task);
         }
     }
 

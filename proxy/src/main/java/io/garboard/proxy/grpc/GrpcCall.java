@@ -120,6 +120,11 @@ final class GrpcCall<I extends Message, O extends MessageLite> extends HttpCall<
     }
 
     @Override
+    public void sendPadding(int bytes) {
+        start.stream().sendPart(GrpcResponse.padding(bytes, start.allocator()));
+    }
+
+    @Override
     public void send(List<O> messages) {
         send(GrpcResponse.frames(messages, start.allocator()));
     }

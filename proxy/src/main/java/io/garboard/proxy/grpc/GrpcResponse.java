@@ -78,6 +78,16 @@ final class GrpcResponse {
         return encoded.toString();
     }
 
+    /** Field 15 of a range's response, which has none, with a length of five bytes and then zeros. */
+    static ByteBuf padding(int bytes, ByteBufAllocator allocator) {
+        int length = bytes - 6;
+        ByteBuf field = allocator.buffer(bytes).writeByte(15 << 3 | 2);
+        for (int shift = 0; shift < 28; shift += 7) {
+            field.writeByte((length >>> shift) | 0x80);
+        }
+        return field.writeByte(length >>> 28).writeZero(length);
+    }
+
     /** A message in its frame, in one buffer of exactly its size. */
     static ByteBuf frame(MessageLite message, ByteBufAllocator allocator) {
         return frames(List.of(message), allocator);

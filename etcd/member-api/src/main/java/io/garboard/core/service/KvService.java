@@ -35,6 +35,25 @@ public interface KvService {
         range(context, request, callback);
     }
 
+    /** Whether reading it page by page gives the same rows. */
+    static boolean isPageable(RangeRequest range) {
+        return hasNaturalOrder(range) && range.getSortTarget() == RangeRequest.SortTarget.KEY && !hasFilters(range);
+    }
+
+    /** Whether it asks for no order, or for that of the keys. */
+    static boolean hasNaturalOrder(RangeRequest range) {
+        return range.getSortOrder() == RangeRequest.SortOrder.NONE
+                || (range.getSortOrder() == RangeRequest.SortOrder.ASCEND
+                        && range.getSortTarget() == RangeRequest.SortTarget.KEY);
+    }
+
+    static boolean hasFilters(RangeRequest range) {
+        return range.getMinModRevision() != 0
+                || range.getMaxModRevision() != 0
+                || range.getMinCreateRevision() != 0
+                || range.getMaxCreateRevision() != 0;
+    }
+
     void put(RequestContext context, PutRequest request, ResponseCallback<PutResponse> callback);
 
     void deleteRange(

@@ -9,6 +9,7 @@ import io.garboard.conformance.harness.Insist;
 import io.garboard.conformance.harness.ProcessLimits;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
+import io.garboard.etcd.rpc.CompactionRequest;
 import io.garboard.etcd.rpc.KVGrpc;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.RangeRequest;
@@ -16,10 +17,14 @@ import io.garboard.etcd.rpc.RangeResponse;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
+import io.grpc.Status;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -62,6 +67,60 @@ class LargeListTest {
         }
     }
 
+    @Test
+    void aCompactionDuringTheResponseFailsItWithItsOwnStatus() throws Exception {
+        try (ServerProcess server =
+                        ServerProcess.launch(ServerKind.firstUnderTest(), new ProcessLimits(56, 60, 0), List.of());
+                EtcdClient client = server.connect();
+                EtcdClient slow = server.connect()) {
+            long revision = fill(client);
+            CompletableFuture<Status> outcome = new CompletableFuture<>();
+            CountDownLatch begun = new CountDownLatch(1);
+            ClientCall<RangeRequest, RangeResponse> call = slow.channel()
+                    .newCall(KVGrpc.getRangeMethod(), CallOptions.DEFAULT.withMaxInboundMessageSize(Integer.MAX_VALUE));
+            call.start(
+                    new ClientCall.Listener<>() {
+                        @Override
+                        public void onHeaders(Metadata headers) {
+                            begun.countDown();
+                        }
+
+                        @Override
+                        public void onClose(Status status, Metadata trailers) {
+                            outcome.complete(status);
+                        }
+                    },
+                    new Metadata());
+            call.sendMessage(LIST.toBuilder().setRevision(revision).build());
+            call.halfClose();
+            assertThat(begun.await(3, TimeUnit.MINUTES)).isTrue();
+
+            long later = Insist.on(() -> client.kv()
+                            .put(PutRequest.newBuilder().setKey(key(0)).build()))
+                    .getHeader()
+                    .getRevision();
+            client.kv()
+                    .compact(CompactionRequest.newBuilder().setRevision(later).build());
+            call.request(2);
+
+            assertThat(outcome.get(3, TimeUnit.MINUTES).getDescription())
+                    .isEqualTo("etcdserver: mvcc: required revision has been compacted");
+        }
+    }
+
+    /** Returns the last revision. */
+    private static long fill(EtcdClient client) {
+        long revision = 0;
+        for (int row = 0; row < ROWS; row++) {
+            PutRequest put = PutRequest.newBuilder()
+                    .setKey(key(row))
+                    .setValue(value(row))
+                    .build();
+            revision = Insist.on(() -> client.kv().put(put)).getHeader().getRevision();
+        }
+        return revision;
+    }
+
     private static ByteString key(int row) {
         return ByteString.copyFromUtf8("/s/%04d".formatted(row));
     }
@@ -76,13 +135,7 @@ class LargeListTest {
     private static void assertListed(ServerProcess server) throws Exception {
         try (EtcdClient client = server.connect();
                 EtcdClient stalled = server.connect()) {
-            for (int row = 0; row < ROWS; row++) {
-                PutRequest put = PutRequest.newBuilder()
-                        .setKey(key(row))
-                        .setValue(value(row))
-                        .build();
-                Insist.on(() -> client.kv().put(put));
-            }
+            fill(client);
             ClientCall<RangeRequest, RangeResponse> unread =
                     stalled.channel().newCall(KVGrpc.getRangeMethod(), CallOptions.DEFAULT);
             unread.start(new ClientCall.Listener<>() {}, new Metadata());
