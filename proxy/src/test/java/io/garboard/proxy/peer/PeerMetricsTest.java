@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.garboard.core.raft.Message;
 import io.garboard.core.raft.Message.HeartbeatRequest;
 import io.garboard.proxy.metrics.MetricsRegistry;
+import io.micrometer.core.instrument.FunctionCounter;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -86,6 +87,12 @@ class PeerMetricsTest {
             TestPeer.await(
                     "the line is down",
                     () -> one.meters.get("etcd_network_active_peers").gauge().value() == 0);
+            // The gauge and the counter change one after the other.
+            TestPeer.await("the disconnection is counted", () -> {
+                FunctionCounter counter =
+                        one.meters.find("etcd_network_disconnected_peers_total").functionCounter();
+                return counter != null && counter.count() > 0;
+            });
             assertThat(one.meters
                             .get("etcd_network_disconnected_peers_total")
                             .functionCounter()
