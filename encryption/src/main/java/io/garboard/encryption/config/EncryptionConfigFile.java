@@ -3,7 +3,6 @@ package io.garboard.encryption.config;
 import io.garboard.config.TextFiles;
 import io.garboard.config.YamlSection;
 import io.garboard.config.YamlSection.InvalidConfigException;
-import io.garboard.core.service.KubernetesPrefixes;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -44,17 +43,17 @@ public final class EncryptionConfigFile {
     private static final int DECRYPTED_VALUES_MAX = 1024;
 
     private final KeyServiceCatalog catalog;
-    private final KubernetesPrefixes kubernetes;
+    private final List<String> defaultPrefixes;
 
     /** A reader that knows the providers of {@code catalog}, and their options. */
     public EncryptionConfigFile(KeyServiceCatalog catalog) {
-        this(catalog, KubernetesPrefixes.DEFAULT);
+        this(catalog, EncryptionSettings.DEFAULT.prefixes());
     }
 
-    /** The same, where a file without {@code prefixes} encrypts the Secrets of these control planes. */
-    public EncryptionConfigFile(KeyServiceCatalog catalog, KubernetesPrefixes kubernetes) {
+    /** The same, where a file without {@code prefixes} encrypts {@code defaultPrefixes}. */
+    public EncryptionConfigFile(KeyServiceCatalog catalog, List<String> defaultPrefixes) {
         this.catalog = catalog;
-        this.kubernetes = kubernetes;
+        this.defaultPrefixes = List.copyOf(defaultPrefixes);
     }
 
     /** Reads {@code file}. */
@@ -93,10 +92,9 @@ public final class EncryptionConfigFile {
     }
 
     private List<String> prefixes(YamlSection root) throws InvalidConfigException {
-        List<String> defaults = kubernetes.secretPrefixes();
-        List<String> prefixes = root.texts(PREFIXES, defaults);
-        if (prefixes.equals(defaults)) {
-            return defaults;
+        List<String> prefixes = root.texts(PREFIXES, defaultPrefixes);
+        if (prefixes.equals(defaultPrefixes)) {
+            return defaultPrefixes;
         }
         if (prefixes.isEmpty()) {
             throw root.failure(PREFIXES, PREFIXES + " is empty: leave it out for the default, or name one");

@@ -1,6 +1,5 @@
 package io.garboard.encryption.config;
 
-import io.garboard.core.service.KubernetesPrefixes;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -31,7 +30,7 @@ public record EncryptionSettings(
 
     /** What is not configured. */
     public static final EncryptionSettings DEFAULT = new EncryptionSettings(
-            KubernetesPrefixes.DEFAULT.secretPrefixes(),
+            List.of("/registry/secrets/"),
             false,
             500,
             Duration.ofSeconds(10),

@@ -72,7 +72,7 @@ final class EncryptionWiring implements AutoCloseable {
             return null;
         }
         try {
-            return new EncryptionConfigFile(keyServices, kubernetes).read(file);
+            return new EncryptionConfigFile(keyServices, kubernetes.secretPrefixes()).read(file);
         } catch (InvalidConfigException e) {
             throw new StartException("--encryption-config: " + e.getMessage(), e);
         }
