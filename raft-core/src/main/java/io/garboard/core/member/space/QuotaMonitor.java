@@ -108,11 +108,11 @@ public final class QuotaMonitor implements BudgetMonitor.Meter {
         }
     }
 
-    /** A store without Kubernetes keys has no reserve. */
+    /** A store without Kubernetes keys has no reserve. One that had them keeps it, since deleted keys still need a compaction. */
     private QuotaAlarm withKubernetes(QuotaAlarm.Builder alarm) {
         List<ByteString> prefixes = config.kubernetes().literalParts();
-        boolean hasKubernetes =
-                prefixes.stream().anyMatch(prefix -> state.store().count(KeyRange.ofPrefix(prefix)) > 0);
+        boolean hasKubernetes = alarm.getKubernetesPrefixesCount() > 0
+                || prefixes.stream().anyMatch(prefix -> state.store().count(KeyRange.ofPrefix(prefix)) > 0);
         return alarm.clearKubernetesPrefixes()
                 .addAllKubernetesPrefixes(hasKubernetes ? prefixes : List.of())
                 .build();

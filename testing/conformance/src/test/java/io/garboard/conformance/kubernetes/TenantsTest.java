@@ -76,6 +76,7 @@ class TenantsTest {
             prometheus = watching;
 
             runAway("prefix quota", "/tenant-b", b, a, "configmaps", this::largeConfigMap);
+            awaitCompaction();
             runAway("quota", "/tenant-a", a, b, "pods", this::largePod);
             fillMostOfTheHeap();
             runAway("memory limit", "/tenant-a", a, b, "configmaps", this::smallConfigMap);
@@ -132,6 +133,12 @@ class TenantsTest {
                 PATIENCE,
                 store::logTail,
                 () -> refusals().isEmpty() && !metrics.text().contains("alarm_type=\"NOSPACE\""));
+    }
+
+    /** Otherwise the last runaway's history is freed under the next one, which then has room again. */
+    private void awaitCompaction() throws Exception {
+        double revision = metrics.value("etcd_debugging_mvcc_current_revision");
+        Await.until(PATIENCE, store::logTail, () -> metrics.value("etcd_debugging_mvcc_compact_revision") >= revision);
     }
 
     private static boolean isRefused(ControlPlane plane, String path, String object) {

@@ -39,11 +39,15 @@ class ReclaimTest {
     private Path directory;
 
     private static void fill(ServerProcess server) {
+        fill(server, SECRETS, 500_000);
+    }
+
+    private static void fill(ServerProcess server, String prefix, int valueBytes) {
         try (EtcdClient client = server.connect()) {
             for (int i = 0; i < 200; i++) {
                 PutRequest put = PutRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8(SECRETS + i))
-                        .setValue(ByteString.copyFrom(new byte[500_000]))
+                        .setKey(ByteString.copyFromUtf8(prefix + i))
+                        .setValue(ByteString.copyFrom(new byte[valueBytes]))
                         .build();
                 Insist.on(() -> client.kv().put(put));
             }
@@ -86,17 +90,14 @@ class ReclaimTest {
     }
 
     @Test
-    void aRestoreOntoAnotherEngineRefusesTheSameResource() throws Exception {
+    void aRestoreOverTheQuotaRefusesOnlyWhatGoesOnGrowing() throws Exception {
         String quota = "--quota-backend-bytes=" + (4 << 20);
         String snapshot = directory.resolve("snapshot").toString();
         try (ServerProcess server = ServerProcess.launch(ServerKind.GARBOARD_SQLITE, quota)) {
             Etcdctl etcdctl = new Etcdctl(server.endpoint());
             etcdctl.insist("role", "add", "any");
             fill(server);
-            // Into the reserve.
-            assertThat(etcdctl.runWithInput("v".repeat(400_000), "put", "/registry/pods/a/large")
-                            .err())
-                    .isEmpty();
+            assertThat(etcdctl.insist("put", "/registry/pods/a/old", "v").err()).isEmpty();
             etcdctl.insist("snapshot", "save", snapshot);
         }
         try (ServerProcess restored = ServerProcess.prepare(ServerKind.GARBOARD_LMDB, quota)) {
@@ -109,6 +110,7 @@ class ReclaimTest {
             restored.start();
             Etcdctl etcdctl = new Etcdctl(restored.endpoint());
             etcdctl.insist("role", "add", "other");
+            fill(restored, SECRETS + "more-", 20_000);
             assertThat(etcdctl.insist("put", "/registry/pods/a/new", "v").err()).isEmpty();
             assertThat(etcdctl.insist("put", SECRETS + "new", "v").err()).contains(NO_SPACE);
         }
