@@ -51,6 +51,11 @@ public record ClusterGoal(
             return "rejected-" + values();
         }
 
+        /** Recorded once this member has read the files and tried the keys. Until then it does not stop for the restore. */
+        public String verification() {
+            return "verified-" + values();
+        }
+
         public boolean isPending(Collection<String> decisions) {
             return !decisions.contains(decision()) && !decisions.contains(rejection());
         }
@@ -72,7 +77,7 @@ public record ClusterGoal(
             return decision.startsWith("continue-from-") && decision.contains(".");
         }
 
-        /** Recorded once the member has run with the setting, and found no leader. */
+        /** Recorded once the member has run with the setting, and a majority that it reached elected no leader. */
         public String leaderless() {
             return "leaderless-" + decision();
         }

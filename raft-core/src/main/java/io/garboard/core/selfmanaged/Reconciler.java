@@ -54,6 +54,7 @@ public final class Reconciler {
 
     private long leaderSeenNanos;
     private boolean seekingLeader;
+    private boolean reachedMajority;
     private boolean reconciling;
 
     public Reconciler(
@@ -188,15 +189,27 @@ public final class Reconciler {
             log.set(ledWait());
             leaderSeenNanos = nanoClock.getAsLong();
             dismissContinueFrom();
-        } else if (continueFrom != null && nanoClock.getAsLong() - leaderSeenNanos >= LEADERLESS_NANOS) {
-            settings.record(continueFrom.leaderless());
-            restart.accept("the cluster is to continue from " + continueFrom.member());
-        } else if (continueFrom == null
-                && peers.where(this::hasContinuedWithout).stream().anyMatch(histories::hasReplacedQuorum)) {
+        } else if (continueFrom != null) {
+            awaitElection(continueFrom, peers.reachesMajority(member.clusterId(), goal));
+        } else if (peers.where(this::hasContinuedWithout).stream().anyMatch(histories::hasReplacedQuorum)) {
             dir.add(Name.OBSOLETE);
             restart.accept("the cluster has continued without this member, which will ask to rejoin");
-        } else if (continueFrom == null) {
+        } else {
             log.set(diagnose(peers));
+        }
+    }
+
+    /** An election that failed in a partition says nothing about the quorum, so it is tried again when that heals. */
+    private void awaitElection(ClusterGoal.ContinueFrom setting, boolean reachesMajority) throws IOException {
+        if (reachesMajority && !reachedMajority) {
+            leaderSeenNanos = nanoClock.getAsLong();
+        }
+        reachedMajority = reachesMajority;
+        if (nanoClock.getAsLong() - leaderSeenNanos >= LEADERLESS_NANOS) {
+            if (reachesMajority) {
+                settings.record(setting.leaderless());
+            }
+            restart.accept("the cluster is to continue from " + setting.member());
         }
     }
 

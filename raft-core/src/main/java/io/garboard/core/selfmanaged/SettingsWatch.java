@@ -146,6 +146,7 @@ public final class SettingsWatch {
                 return false;
             }
         }
+        record(restore.verification());
         return true;
     }
 

@@ -40,6 +40,13 @@ public record Survey(Map<List<String>, ManagedStatus> answers, Map<List<String>,
         return answers.values().stream().filter(condition).toList();
     }
 
+    /** Whether others answer with this cluster's data, and are a majority together with the member that asked. */
+    public boolean reachesMajority(long clusterId, ClusterGoal goal) {
+        int others = where(peer -> hasUsableData(peer) && peer.getClusterId() == clusterId)
+                .size();
+        return others > 0 && others + 1 >= goal.majority();
+    }
+
     public static List<String> names(List<ManagedStatus> statuses) {
         return statuses.stream().map(ManagedStatus::getName).distinct().sorted().toList();
     }

@@ -175,8 +175,13 @@ record ClusterPolicy(ManagedStatus own, String finding, boolean mayRun, ClusterG
         }
         if (informed.isEmpty()) {
             Backups.Listing listing = outside.backups().get();
+            // A restore that may not work must not cost the quorum. The running member checks it again.
+            boolean mayServe = own.getState() == State.STOPPED
+                    && mayRun
+                    && goal.pending(own.getDecisionsList()).equals(List.of(setting.decision()))
+                    && !own.getDecisionsList().contains(setting.verification());
             if (listing.histories() == Backups.Histories.UNKNOWN) {
-                return hold(unreadable(listing));
+                return mayServe ? new Start(false) : hold(unreadable(listing));
             }
             if (!listing.restoreIds().contains(setting.id())) {
                 if (!listing.impossible().isEmpty()) {
@@ -185,6 +190,9 @@ record ClusterPolicy(ManagedStatus own, String finding, boolean mayRun, ClusterG
                             : hold(new Waiting(
                                     Reason.RESTORE,
                                     "restore " + setting.id() + " is impossible: " + listing.impossible()));
+                }
+                if (mayServe) {
+                    return outside.unrestorable() ? new Start(false) : new Step.VerifyRestore(setting);
                 }
                 Waiting obstacle = obstacleToRestore(setting);
                 return obstacle == null ? new Restore(setting) : hold(obstacle);
@@ -234,18 +242,20 @@ record ClusterPolicy(ManagedStatus own, String finding, boolean mayRun, ClusterG
         if (cluster.stream().anyMatch(peer -> peer.getLeader() && Survey.lists(peer, own.getMemberId()))) {
             return new NoteDecision(setting.decision());
         }
+        // The quorum may not be lost at all, so it is tried first.
+        boolean mayElect = mayRun && !own.getDecisionsList().contains(setting.leaderless());
         for (ManagedStatus peer : cluster) {
-            if (peer.getLeader()) {
-                return peer.getDecisionsList().contains(setting.decision())
-                        ? new Obsolete()
-                        : new NoteDecision(setting.decision());
+            if (peer.getLeader() && !peer.getDecisionsList().contains(setting.decision())) {
+                return new NoteDecision(setting.decision());
+            } else if (peer.getLeader()) {
+                // Members that still run the old cluster may have had a leader until this restart.
+                long running = cluster.stream()
+                        .filter(other -> Survey.lists(other, own.getMemberId()))
+                        .count();
+                return mayElect && running > 0 && running + 1 >= goal.majority() ? new Start(false) : new Obsolete();
             }
         }
-        // The quorum may not be lost at all, so it is tried first.
-        if (mayRun
-                && cluster.size() + 1 >= goal.majority()
-                && !cluster.isEmpty()
-                && !own.getDecisionsList().contains(setting.leaderless())) {
+        if (mayElect && peers().reachesMajority(own.getClusterId(), goal)) {
             return new Start(false);
         }
         if (setting.member().equals(own.getName())) {

@@ -91,7 +91,7 @@ public final class ManagedStartup {
         this.contactNanos = nanoClock.getAsLong();
         this.retryNanos = contactNanos + RETRY_NANOS;
         startup.follow(goal);
-        this.status = startup.policy().status(goal);
+        this.status = undecided(startup.policy().status(goal));
     }
 
     /** What this member answers. Any thread. */
@@ -158,14 +158,16 @@ public final class ManagedStartup {
     }
 
     private Startup.@Nullable Plan step(@Nullable Survey survey) throws IOException {
-        Peers peers =
-                survey == null ? null : new Peers(survey, candidateId, isQuiet(), () -> backups.list(goal.restore()));
+        boolean unrestorable = false;
         while (true) {
+            Peers peers = survey == null
+                    ? null
+                    : new Peers(survey, candidateId, isQuiet(), () -> backups.list(goal.restore()), unrestorable);
             StartPolicy policy = startup.policy();
             ManagedStatus own = policy.status(goal);
             Step step = policy.decide(peers);
             if (step instanceof Step.AskPeers) {
-                status = own;
+                status = undecided(own);
                 return null;
             } else if (step instanceof Step.Wait wait) {
                 await(own, wait.waiting(), wait.joinable());
@@ -178,6 +180,13 @@ public final class ManagedStartup {
                 return startup.plan(start, policy);
             } else if (step instanceof Step.Join join) {
                 return join(policy, join.inviter(), Objects.requireNonNull(survey));
+            } else if (step instanceof Step.VerifyRestore verify) {
+                if (verifies(verify.setting())) {
+                    dir.add(Name.DECIDED, verify.setting().verification());
+                    // That can take minutes, so the survey is stale.
+                    return null;
+                }
+                unrestorable = true;
             } else if (step instanceof Step.Restore restore) {
                 return restore(policy, restore.setting());
             } else if (step instanceof Step.Found) {
@@ -197,6 +206,21 @@ public final class ManagedStartup {
                 startup.run(step, policy);
                 retryNanos = nanoClock.getAsLong() + RETRY_NANOS;
             }
+        }
+    }
+
+    /** The member may yet start on its data, so the founder must not count it as stopped for a restore. */
+    private static ManagedStatus undecided(ManagedStatus own) {
+        return own.toBuilder().clearRestoreId().build();
+    }
+
+    private boolean verifies(ClusterGoal.Restore setting) {
+        try {
+            backups.verify(setting);
+            return true;
+        } catch (IOException e) {
+            LOG.warn("restore {} waits, and the member starts on its data: {}", setting.id(), e.getMessage());
+            return false;
         }
     }
 

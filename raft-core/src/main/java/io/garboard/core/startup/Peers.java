@@ -10,5 +10,7 @@ import java.util.function.Supplier;
  * @param candidateId under which this process would join
  * @param quiet whether no running member has called for a while: one that the flags do not name could
  * @param backups asked only if the decision depends on it
+ * @param unrestorable whether {@link Step.VerifyRestore} has just failed
  */
-public record Peers(Survey survey, long candidateId, boolean quiet, Supplier<Backups.Listing> backups) {}
+public record Peers(
+        Survey survey, long candidateId, boolean quiet, Supplier<Backups.Listing> backups, boolean unrestorable) {}

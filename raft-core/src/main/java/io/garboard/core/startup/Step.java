@@ -37,6 +37,9 @@ public sealed interface Step {
 
     record Restore(ClusterGoal.@Nullable Restore setting) implements Step {}
 
+    /** Reads the files that the setting needs, and tries their keys. */
+    record VerifyRestore(ClusterGoal.Restore setting) implements Step {}
+
     /** {@code inviter} lists the candidate id, so a quorum has added it. */
     record Join(ManagedStatus inviter) implements Step {}
 

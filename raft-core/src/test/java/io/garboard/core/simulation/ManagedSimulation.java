@@ -117,6 +117,18 @@ final class ManagedSimulation {
         }
     }
 
+    /** Forms the cluster without faults, runs the script, and checks the outcome as after a round of faults. */
+    void runScript(Runnable script) {
+        machines.forEach(this::start);
+        write();
+        settle();
+        runFor(20 * SECOND);
+        script.run();
+        settle();
+        lastCopies.check();
+        verify();
+    }
+
     void run() {
         trace.add(0, "begins", "size=" + size + " gentle=" + faults.gentle + " followsFile=" + followsFile);
         machines.forEach(machine -> schedule.after(1 + random.nextLong(5 * SECOND), () -> start(machine)));

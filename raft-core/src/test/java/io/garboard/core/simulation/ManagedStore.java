@@ -31,6 +31,10 @@ import java.util.TreeSet;
 final class ManagedStore {
 
     boolean failing;
+
+    /** Whether its files can be listed, but not read. */
+    boolean unreadable;
+
     /** Whether a restore drill has left a second history. */
     boolean hasRival;
     /** Null while there is no backup. */
@@ -69,7 +73,7 @@ final class ManagedStore {
 
             @Override
             public void verify(ClusterGoal.Restore setting) throws IOException {
-                if (failing || keys == null) {
+                if (failing || unreadable || keys == null) {
                     throw new IOException("the download failed");
                 }
             }
@@ -91,7 +95,10 @@ final class ManagedStore {
                     ClusterMember founder,
                     Reset reset)
                     throws IOException {
-                if (failing || keys == null || (simulation.faults.active && machine.random.nextInt(8) == 0)) {
+                if (failing
+                        || unreadable
+                        || keys == null
+                        || (simulation.faults.active && machine.random.nextInt(8) == 0)) {
                     throw new IOException("the download failed");
                 }
                 reset.run();

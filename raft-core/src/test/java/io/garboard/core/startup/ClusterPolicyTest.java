@@ -84,6 +84,46 @@ class ClusterPolicyTest {
         assertThat(decide(own, goal, answers, quiet, Backups.Histories.NONE)).isEqualTo(expected);
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "FOLLOWER, false, Start",
+        "FOLLOWER, true, Obsolete",
+        "STOPPED, false, Obsolete",
+        "EMPTY, false, Obsolete"
+    })
+    void aForcedMemberDoesNotOverruleAQuorumInARollingRestart(String other, boolean leaderless, String expected) {
+        ClusterGoal.ContinueFrom setting = new ClusterGoal.ContinueFrom("a", "m3");
+        Map<List<String>, ManagedStatus> answers = Map.of(
+                WANTED.get(1).getPeerUrlsList(), status(1, other),
+                WANTED.get(2).getPeerUrlsList(),
+                        status(2, "FORCED").toBuilder()
+                                .addDecisions(setting.decision())
+                                .build());
+        ManagedStatus own = status(0, "STOPPED").toBuilder()
+                .addAllDecisions(leaderless ? List.of(setting.leaderless()) : List.of())
+                .build();
+        ClusterGoal goal = new ClusterGoal(WANTED, true, true, null, setting);
+
+        assertThat(decide(own, goal, answers, false, Backups.Histories.NONE)).isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "UNKNOWN, false, Start",
+        "ONE, false, VerifyRestore",
+        "UNKNOWN, true, BACKUP_STORE",
+        "ONE, true, RESTORE"
+    })
+    void aMemberWaitsOnlyForARestoreThatItHasVerified(Backups.Histories store, boolean verified, String expected) {
+        ClusterGoal.Restore setting = new ClusterGoal.Restore("a", null, 0, "");
+        ManagedStatus own = status(0, "STOPPED").toBuilder()
+                .addAllDecisions(verified ? List.of(setting.verification()) : List.of())
+                .build();
+        ClusterGoal goal = new ClusterGoal(WANTED, true, true, setting, null);
+
+        assertThat(decide(own, goal, Map.of(), true, store)).isEqualTo(expected);
+    }
+
     /** An empty store has no files for any setting. */
     @ParameterizedTest
     @CsvSource({"STOPPED, false, Reject", "STOPPED, true, Start", "EMPTY, false, RESTORE", "UNUSABLE, false, RESTORE"})
@@ -107,9 +147,13 @@ class ClusterPolicyTest {
     @CsvSource({"STOPPED, RESTORE", "EMPTY, UNWANTED"})
     void aMemberWithDataHasNotLeftUntilTheRestoreIsDone(String state, String expected) {
         List<ManagedMember> wanted = WANTED.subList(0, 1);
-        ManagedStatus own =
-                status(2, state).toBuilder().clearWanted().addAllWanted(wanted).build();
-        ClusterGoal goal = new ClusterGoal(wanted, true, true, new ClusterGoal.Restore("a", null, 0, ""), null);
+        ClusterGoal.Restore setting = new ClusterGoal.Restore("a", null, 0, "");
+        ManagedStatus own = status(2, state).toBuilder()
+                .clearWanted()
+                .addAllWanted(wanted)
+                .addDecisions(setting.verification())
+                .build();
+        ClusterGoal goal = new ClusterGoal(wanted, true, true, setting, null);
 
         assertThat(decide(own, goal, Map.of(), true, Backups.Histories.ONE)).isEqualTo(expected);
     }
@@ -122,7 +166,7 @@ class ClusterPolicyTest {
             Backups.Histories store) {
         Backups.Listing listing =
                 new Backups.Listing(store, "", Set.of(), store == Backups.Histories.NONE ? "no files" : "");
-        Peers peers = new Peers(new Survey(answers, Map.of()), CANDIDATE, quiet, () -> listing);
+        Peers peers = new Peers(new Survey(answers, Map.of()), CANDIDATE, quiet, () -> listing, false);
         Step step = new ClusterPolicy(own, "", true, goal, peers).decide();
         return step instanceof Step.Wait wait
                 ? wait.waiting().reason().name()
@@ -134,6 +178,7 @@ class ClusterPolicyTest {
                 ManagedStatus.newBuilder().setName(WANTED.get(number).getName()).addAllWanted(WANTED);
         switch (kind) {
             case "LEADER" -> status.setState(State.RUNNING).setLeader(true).addMembersBuilder();
+            case "FOLLOWER" -> status.setState(State.RUNNING).addMembersBuilder();
             case "FORCED" ->
                 status.setState(State.RUNNING)
                         .setLeader(true)
