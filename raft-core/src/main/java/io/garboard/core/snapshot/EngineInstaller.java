@@ -95,10 +95,9 @@ public final class EngineInstaller {
         return rebuilding;
     }
 
-    /** Keeps a copy of the WAL, which is about to lose entries, until the other members have supplied them. */
+    /** Keeps a copy of the WAL, which is about to lose entries. It stays: if every member has lost them, the cluster goes on without. */
     void keepWal() throws IOException {
-        var unused = swap.copyWal(true);
-        repairing = true;
+        var unused = swap.copyWal(false);
     }
 
     /** The member's durable state has everything that it had before any repair. */

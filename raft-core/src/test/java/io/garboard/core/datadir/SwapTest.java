@@ -172,6 +172,22 @@ class SwapTest {
     }
 
     @Test
+    void withoutRoomARepairMovesNothingAndSaysWhatItNeeds() throws Exception {
+        begin("run", false);
+        fill("corrupt");
+        ((DyingDisk) dir.disk()).usableBytes = 1 << 20;
+
+        assertThatThrownBy(swap::quarantine).hasMessageContaining("needs 65 MiB");
+        recover();
+        assertThat(contentOf(dir)).isEqualTo("corrupt corrupt");
+        assertThat(kept()).isEmpty();
+
+        ((DyingDisk) dir.disk()).usableBytes = 65 << 20;
+        swap.quarantine();
+        assertThat(kept()).containsExactly("corrupt corrupt for now");
+    }
+
+    @Test
     void aQuarantinedEngineOutlivesTheRemovalOfItsMember() throws Exception {
         begin("run", false);
         fill("corrupt");

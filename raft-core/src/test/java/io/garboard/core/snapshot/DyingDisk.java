@@ -14,6 +14,8 @@ public final class DyingDisk implements Disk {
     private final Disk disk;
     private final MemoryEngines site;
 
+    public long usableBytes = Long.MAX_VALUE;
+
     public DyingDisk(Disk disk, MemoryEngines site) {
         this.disk = disk;
         this.site = site;
@@ -27,6 +29,11 @@ public final class DyingDisk implements Disk {
     @Override
     public List<String> list(Path directory) throws IOException {
         return disk.list(directory);
+    }
+
+    @Override
+    public long usableBytes(Path directory) {
+        return usableBytes;
     }
 
     @Override

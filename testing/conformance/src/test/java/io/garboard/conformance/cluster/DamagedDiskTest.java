@@ -11,6 +11,7 @@ import io.garboard.conformance.harness.Insist;
 import io.garboard.conformance.harness.Prometheus;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
+import io.garboard.conformance.harness.Tool;
 import io.garboard.etcd.rpc.HashKVRequest;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.RangeRequest;
@@ -136,6 +137,9 @@ class DamagedDiskTest {
                 hurt.start();
                 assertThat(hash(hurt, last)).isEqualTo(hash(absent, last));
             }
+            // The member cannot tell whether the others had all its entries, so both WALs stay.
+            assertThat(Tool.GARBOARD.output("inspect", hurt.dataDirectory().toString()))
+                    .contains("set-aside is kept until you delete it", "set-aside-2 is kept until you delete it");
         }
     }
 
