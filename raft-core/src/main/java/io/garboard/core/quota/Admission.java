@@ -15,6 +15,9 @@ public final class Admission {
     /** Deleting a Pod takes a few updates. More than this is a loop on an object that is stuck. */
     static final int CLEANUP_UPDATES_MAX = 16;
 
+    /** An API server holds its endpoint with leases of 15 seconds. */
+    private static final long ENDPOINT_TTL_SECONDS_MAX = 20;
+
     /** The key space at the time of the decision. */
     public interface Keys {
         boolean exists(ByteString key);
@@ -27,9 +30,13 @@ public final class Admission {
     /** For a put, transaction or lease grant. */
     public static boolean refuses(Budget budget, Command command, KubernetesPrefixes kubernetes, Keys keys) {
         if (command.hasLeaseGrant()) {
-            // API servers need leases for their endpoints.
-            return budget.offenders().stream()
-                    .anyMatch(offender -> Scope.of(offender).equals(Scope.ETCD_LEASES));
+            // A leak of short leases must still leave room for everyone's new keys.
+            boolean isVital = command.getLeaseGrant().getTTL() <= ENDPOINT_TTL_SECONDS_MAX
+                    && budget.usedBytes()
+                            < (budget.limits().limit() + budget.limits().createCeiling()) / 2;
+            return !isVital
+                    && budget.offenders().stream()
+                            .anyMatch(offender -> Scope.of(offender).equals(Scope.ETCD_LEASES));
         }
         return !Writes.isCompactionClaim(command)
                 && Writes.anyPut(

@@ -6,6 +6,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** Finds the scopes whose growth stands out between two samples. A pure function. */
 final class Blame {
@@ -45,15 +46,17 @@ final class Blame {
             if (found == null) {
                 break;
             }
-            offenders.add(Offender.newBuilder()
-                    .setControlPlane(found.scope.controlPlane())
-                    .setResource(found.scope.resource())
-                    .setNamespace(found.scope.namespace())
-                    .setName(found.scope.name())
-                    .setUpdates(found.updates)
-                    .setRevision(now.revision())
-                    .setReleaseBytes(now.bytes(found.scope, found.updates) - found.bytes / 2)
-                    .build());
+            split(found, growth)
+                    .limit((long) OFFENDERS_MAX - offenders.size())
+                    .forEach(part -> offenders.add(Offender.newBuilder()
+                            .setControlPlane(part.scope.controlPlane())
+                            .setResource(part.scope.resource())
+                            .setNamespace(part.scope.namespace())
+                            .setName(part.scope.name())
+                            .setUpdates(part.updates)
+                            .setRevision(now.revision())
+                            .setReleaseBytes(now.bytes(part.scope, part.updates) - part.bytes / 2)
+                            .build()));
         }
         return List.copyOf(offenders);
     }
@@ -86,12 +89,31 @@ final class Blame {
 
     /** Descends for as long as one part has two thirds of the growth. */
     private static Growth narrowed(Growth whole, List<Growth> growth) {
-        return growth.stream()
+        List<Growth> parts = mainParts(whole, growth);
+        return parts.size() == 1 ? narrowed(parts.get(0), growth) : whole;
+    }
+
+    /** A namespace that makes Jobs also makes Pods. Refusing both spares the rest of its control plane. */
+    private static Stream<Growth> split(Growth whole, List<Growth> growth) {
+        List<Growth> parts = mainParts(whole, growth);
+        return parts.isEmpty() ? Stream.of(whole) : parts.stream().flatMap(part -> split(part, growth));
+    }
+
+    /** The fewest parts of at least a fifth each that have two thirds of the growth; empty if it is spread wider. */
+    private static List<Growth> mainParts(Growth whole, List<Growth> growth) {
+        List<Growth> parts = growth.stream()
                 .filter(part -> part.updates == whole.updates
                         && whole.scope.equals(part.scope.parent(part.updates))
-                        && part.bytes >= whole.bytes / 3 * 2)
-                .max(Growth.BY_BYTES)
-                .map(part -> narrowed(part, growth))
-                .orElse(whole);
+                        && part.bytes >= whole.bytes / 5)
+                .sorted(Growth.BY_BYTES.reversed())
+                .toList();
+        long bytes = 0;
+        for (int i = 0; i < parts.size(); i++) {
+            bytes += parts.get(i).bytes;
+            if (bytes >= whole.bytes / 3 * 2) {
+                return parts.subList(0, i + 1);
+            }
+        }
+        return List.of();
     }
 }

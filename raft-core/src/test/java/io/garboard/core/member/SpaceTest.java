@@ -118,7 +118,12 @@ class SpaceTest {
     }
 
     private static boolean grants(TestMember member) {
-        LeaseGrantRequest grant = LeaseGrantRequest.newBuilder().setTTL(100_000).build();
+        return grants(member, 100_000);
+    }
+
+    private static boolean grants(TestMember member, long ttlSeconds) {
+        LeaseGrantRequest grant =
+                LeaseGrantRequest.newBuilder().setTTL(ttlSeconds).build();
         return SpaceTest.<LeaseGrantResponse>accepted(
                 callback -> member.get().lease().grant(INTERNAL, grant, callback));
     }
@@ -486,6 +491,9 @@ class SpaceTest {
         }
 
         assertThat(refusals(member)).singleElement().asString().endsWith("etcd leases");
+        assertThat(grants(member, 15))
+                .as("an API server's lease for its endpoint")
+                .isTrue();
         assertThat(puts(member, "/registry/pods/a/new", 1)).isTrue();
     }
 

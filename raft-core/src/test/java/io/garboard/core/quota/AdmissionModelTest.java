@@ -42,13 +42,18 @@ class AdmissionModelTest {
         NAMESPACE,
         RESOURCE,
         CONTROL_PLANE,
+        TWO_RESOURCES,
+        TWO_NAMESPACES,
         REWRITE;
 
-        Scope blamed() {
+        List<Scope> blamed() {
+            Scope pods = new Scope("/a", "pods", "runaway", "");
             return switch (this) {
-                case NAMESPACE, REWRITE -> new Scope("/a", "pods", "runaway", "");
-                case RESOURCE -> new Scope("/a", "jobs", "", "");
-                case CONTROL_PLANE -> new Scope("/a", "", "", "");
+                case NAMESPACE, REWRITE -> List.of(pods);
+                case RESOURCE -> List.of(new Scope("/a", "jobs", "", ""));
+                case CONTROL_PLANE -> List.of(new Scope("/a", "", "", ""));
+                case TWO_RESOURCES -> List.of(pods, new Scope("/a", "jobs", "runaway", ""));
+                case TWO_NAMESPACES -> List.of(pods, new Scope("/a", "pods", "twin", ""));
             };
         }
 
@@ -57,6 +62,8 @@ class AdmissionModelTest {
                 case NAMESPACE -> "/a/pods/runaway/" + number;
                 case RESOURCE -> "/a/jobs/team" + number % 7 + "/" + number;
                 case CONTROL_PLANE -> "/a/kind" + number % 7 + "/runaway/" + number;
+                case TWO_RESOURCES -> (number % 2 == 0 ? "/a/pods/runaway/" : "/a/jobs/runaway/") + number;
+                case TWO_NAMESPACES -> (number % 2 == 0 ? "/a/pods/runaway/" : "/a/pods/twin/") + number;
                 case REWRITE -> "/a/pods/runaway/" + number % 3;
             };
         }
@@ -66,7 +73,7 @@ class AdmissionModelTest {
     @EnumSource(Cause.class)
     void onlyTheRunawayIsRefusedAndItsDeletionEndsThat(Cause cause) {
         Long only = Long.getLong("seed");
-        for (long seed : only == null ? LongStream.range(0, 60).toArray() : new long[] {only}) {
+        for (long seed : only == null ? LongStream.range(0, 90).toArray() : new long[] {only}) {
             try {
                 run(cause, new SplittableRandom(seed));
             } catch (AssertionError e) {
@@ -80,7 +87,7 @@ class AdmissionModelTest {
 
     private static void run(Cause cause, SplittableRandom random) {
         // A prefix quota counts no history.
-        Shape shape = Shape.values()[random.nextInt(cause == Cause.PREFIX_QUOTA ? 3 : 4)];
+        Shape shape = Shape.values()[random.nextInt(cause == Cause.PREFIX_QUOTA ? 5 : 6)];
         Store store = new Store(cause);
         long bystanderBytes = LIMIT * random.nextInt(5, 95) / 100;
         for (int i = 0; store.usedBytes < bystanderBytes; i++) {
@@ -106,7 +113,7 @@ class AdmissionModelTest {
                 store.compact();
             }
         }
-        assertThat(store.last.offenders()).map(Scope::of).as("%s", shape).containsOnly(shape.blamed());
+        assertThat(store.last.offenders()).map(Scope::of).as("%s", shape).hasSameElementsAs(shape.blamed());
 
         // Every object terminates before the first is gone, and nothing is compacted meanwhile.
         List<String> objects = written.stream().distinct().toList();

@@ -95,8 +95,7 @@ public final class QuotaMonitor implements BudgetMonitor.Meter {
         Set<Offender> merged =
                 new LinkedHashSet<>(proposals.node().leadership().isLeader() ? List.of() : raised.getOffendersList());
         merged.addAll(offenders);
-        QuotaAlarm next = withKubernetes(
-                raised.toBuilder().clearRestrictions().clearOffenders().addAllOffenders(merged));
+        QuotaAlarm next = withKubernetes(raised.toBuilder().clearOffenders().addAllOffenders(merged));
         if (next.equals(raised)) {
             done.succeed(ResponseHeader.getDefaultInstance());
         } else {
@@ -168,7 +167,15 @@ public final class QuotaMonitor implements BudgetMonitor.Meter {
         if (!leadership.isLeader() || !isAgreed()) {
             return;
         }
-        if (!state.quotas().prefixQuotas().equals(config.prefixQuotas())) {
+        QuotaAlarm alarm = state.quotas().alarm();
+        // Members of format 4 know no offenders, so their restrictions stay until the last is upgraded.
+        if (alarm != null
+                && alarm.getRestrictionsCount() > 0
+                && state.members().commandFormat() >= CommandFormat.FIFTH
+                && !state.quotas().hasOtherAlarm()) {
+            proposeIfIdle(Command.newBuilder()
+                    .setQuotaAlarm(alarm.toBuilder().clearMemberId().clearRestrictions()));
+        } else if (!state.quotas().prefixQuotas().equals(config.prefixQuotas())) {
             proposeIfIdle(
                     Command.newBuilder().setPrefixQuotas(config.prefixQuotas()).setOnlyInTerm(leadership.term()));
         } else if (nowNanos - lastHighNanos >= CLEAR_NANOS && config.reservePercent() > 0) {
