@@ -58,8 +58,19 @@ public final class ClearSecrets implements AutoCloseable {
     private volatile @Nullable KvService kv;
     private volatile Poller poller = Poller.NONE;
     private volatile Consumer<List<String>> listener = prefixes -> {};
-    /** The encrypted prefixes at the last search of all keys. */
-    private volatile @Nullable List<ByteString> searchedWith;
+    /** As it was at the last search of all keys. */
+    private volatile @Nullable Coverage searchedWith;
+
+    /** The Secrets under a dropped prefix are in clear only once the re-encryption has reached them. */
+    private record Coverage(List<ByteString> prefixes, List<ByteString> former, boolean isDecrypting) {
+        static Coverage of(EncryptionState state) {
+            return new Coverage(
+                    state.getSecretPrefixesList(),
+                    state.getFormerPrefixesList(),
+                    state.getFormerPrefixesCount() > 0
+                            && !state.getReencryption().getComplete());
+        }
+    }
 
     ClearSecrets(Supplier<EncryptionState> state, boolean enabled) {
         this.state = state;
@@ -88,7 +99,10 @@ public final class ClearSecrets implements AutoCloseable {
     }
 
     void observe(PutRequest put, EncryptionRules rules) {
-        if (enabled && KubernetesValue.isSecret(put.getValue()) && !rules.isSecret(put.getKey())) {
+        if (enabled
+                && KubernetesValue.isSecret(put.getValue())
+                && !rules.isSecret(put.getKey())
+                && suspects.size() < PREFIXES_MAX) {
             suspect(put.getKey(), suspects);
         }
     }
@@ -102,7 +116,7 @@ public final class ClearSecrets implements AutoCloseable {
 
     private static void suspect(ByteString key, Set<ByteString> prefixes) {
         String text = key.toString(StandardCharsets.ISO_8859_1);
-        if (text.contains(DIRECTORY) && prefixes.size() < PREFIXES_MAX) {
+        if (text.contains(DIRECTORY)) {
             Matcher secret = SECRET_KEY.matcher(text);
             if (secret.matches()) {
                 prefixes.add(ByteString.copyFrom(secret.group(1), StandardCharsets.ISO_8859_1));
@@ -110,12 +124,12 @@ public final class ClearSecrets implements AutoCloseable {
         }
     }
 
-    private long poll() throws InterruptedException {
+    long poll() throws InterruptedException {
         try {
             // Before the first keyring, the configured prefixes are about to be encrypted.
             EncryptionState now = state.get();
             if (now.getVersion() > 0) {
-                var unused = check(!now.getSecretPrefixesList().equals(searchedWith));
+                var unused = check(!Coverage.of(now).equals(searchedWith));
             }
         } catch (IOException e) {
             LOG.debug("the search for Secrets in clear failed, retrying", e);
@@ -133,47 +147,59 @@ public final class ClearSecrets implements AutoCloseable {
         if (stored == null) {
             return List.of();
         }
-        List<ByteString> secretPrefixes = state.get().getSecretPrefixesList();
-        KeyPrefixes encrypted = KeyPrefixes.of(secretPrefixes);
+        Coverage coverage = Coverage.of(state.get());
+        KeyPrefixes encrypted = KeyPrefixes.of(coverage.prefixes());
         Set<ByteString> candidates = new HashSet<>(found);
         // A write may still be in flight, so its prefix is checked twice.
         List<ByteString> written = List.copyOf(suspects);
         candidates.addAll(written);
         candidates.addAll(writtenBefore);
-        if (allKeys) {
-            RangeRequest.Builder keys =
-                    RangeRequest.newBuilder().setKey(ZERO).setRangeEnd(ZERO).setKeysOnly(true);
-            var unused = anyRow(stored, keys.setLimit(KEYS_PER_PAGE), row -> {
-                if (!encrypted.match(row.getKey())) {
-                    suspect(row.getKey(), candidates);
-                }
-                return false;
-            });
-        }
-        for (ByteString prefix : candidates) {
-            RangeRequest.Builder values = RangeRequest.newBuilder()
-                    .setKey(prefix)
-                    .setRangeEnd(prefix.substring(0, prefix.size() - 1).concat(ByteString.copyFromUtf8("0")))
-                    .setLimit(VALUES_PER_PAGE);
-            if (encrypted.match(prefix)
-                    || !anyRow(
-                            stored,
-                            values,
-                            row -> !encrypted.match(row.getKey()) && KubernetesValue.isSecret(row.getValue()))) {
-                found.remove(prefix);
-            } else if (found.add(prefix)) {
-                LOG.warn("{}", warning(prefix.toStringUtf8()));
+        RangeRequest.Builder keys = RangeRequest.newBuilder()
+                .setKey(ZERO)
+                .setRangeEnd(ZERO)
+                .setKeysOnly(true)
+                .setLimit(KEYS_PER_PAGE);
+        boolean hasMore;
+        do {
+            hasMore = allKeys
+                    && anyRow(stored, keys, row -> {
+                        if (!encrypted.match(row.getKey())) {
+                            suspect(row.getKey(), candidates);
+                        }
+                        return candidates.size() >= PREFIXES_MAX;
+                    });
+            for (ByteString prefix : candidates) {
+                checkValues(stored, prefix, encrypted);
             }
-        }
+            candidates.clear();
+        } while (hasMore);
         written.forEach(suspects::remove);
         writtenBefore = written;
-        searchedWith = allKeys ? secretPrefixes : searchedWith;
+        searchedWith = allKeys ? coverage : searchedWith;
         List<String> prefixes =
                 found.stream().map(ByteString::toStringUtf8).sorted().toList();
         listener.accept(prefixes);
         return prefixes;
     }
 
+    private void checkValues(KvService stored, ByteString prefix, KeyPrefixes encrypted)
+            throws IOException, InterruptedException {
+        RangeRequest.Builder values = RangeRequest.newBuilder()
+                .setKey(prefix)
+                .setRangeEnd(prefix.substring(0, prefix.size() - 1).concat(ByteString.copyFromUtf8("0")))
+                .setLimit(VALUES_PER_PAGE);
+        if (encrypted.match(prefix)
+                || !anyRow(
+                        stored,
+                        values,
+                        row -> !encrypted.match(row.getKey()) && KubernetesValue.isSecret(row.getValue()))) {
+            found.remove(prefix);
+        } else if (found.size() < PREFIXES_MAX && found.add(prefix)) {
+            LOG.warn("{}", warning(prefix.toStringUtf8()));
+        }
+    }
+
+    /** Moves the range past the rows that fail the test. */
     private static boolean anyRow(KvService stored, RangeRequest.Builder range, Predicate<KeyValue> test)
             throws IOException, InterruptedException {
         RangeResponse page;

@@ -89,6 +89,10 @@ class OtherPrefixTest {
                 put(client, "/team_a/pods/default/" + i, ByteString.copyFromUtf8("pod"));
                 put(client, "/team_a/services/specs/default/" + i, ByteString.copyFromUtf8("service"));
             }
+            // More such directories than a search holds at a time.
+            for (int i = 0; i < 300; i++) {
+                put(client, "/app/" + i + "/secrets/a/b", ByteString.copyFromUtf8("no object"));
+            }
             put(client, "/vault/secrets/a/b", ByteString.copyFromUtf8("no object"));
             KEYS.forEach(key -> put(client, key, SECRET));
         }
