@@ -58,6 +58,8 @@
     <micrometer.version>1.17.1</micrometer.version>
     <prometheus.version>1.7.0</prometheus.version>
     <lmdbjava.version>0.9.3</lmdbjava.version>
+    <!-- The one that lmdbjava is built with. -->
+    <jnr-ffi.version>2.2.18</jnr-ffi.version>
     <sqlite-jdbc.version>3.54.1.0</sqlite-jdbc.version>
     <slf4j.version>2.0.17</slf4j.version>
     <logback.version>1.5.38</logback.version>
@@ -218,6 +220,11 @@
         <groupId>org.lmdbjava</groupId>
         <artifactId>lmdbjava</artifactId>
         <version>${lmdbjava.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.github.jnr</groupId>
+        <artifactId>jnr-ffi</artifactId>
+        <version>${jnr-ffi.version}</version>
       </dependency>
       <dependency>
         <groupId>org.xerial</groupId>

@@ -70,6 +70,10 @@
       <scope>runtime</scope>
     </dependency>
     <dependency>
+      <groupId>com.github.jnr</groupId>
+      <artifactId>jnr-ffi</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.garboard</groupId>
       <artifactId>backup-s3</artifactId>
       <scope>runtime</scope>

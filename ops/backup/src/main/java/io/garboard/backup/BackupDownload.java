@@ -143,7 +143,7 @@ final class BackupDownload implements AutoCloseable {
                 content.transferTo(out);
             }
             ByteString sha256 = trailer(local);
-            return new Fetched(SavedState.openPart(local), sha256);
+            return new Fetched(SavedState.openScratch(local), sha256);
         } catch (IOException e) {
             if (Files.getFileStore(work).getUsableSpace() < 1 << 20) {
                 throw new NoSpaceException("no space to unpack " + name + " in " + work + ": free some and retry", e);

@@ -3,6 +3,8 @@ package io.garboard.core.backup;
 import io.garboard.core.mvcc.LoadedKeySpace.KeptRows;
 import io.garboard.core.row.KeyValueRow;
 import io.garboard.core.row.Revision;
+import io.garboard.core.row.RowDecryptor;
+import io.garboard.core.row.RowDecryptor.UnreadableRowException;
 import io.garboard.core.storage.Tables;
 import io.garboard.spi.storage.ReadView;
 import io.garboard.spi.storage.RowCursor;
@@ -57,13 +59,19 @@ public final class LatestRows implements KeptRows {
         this.table = map(FIRST_ENTRIES);
     }
 
-    /** Those of a state that nobody changes. */
-    public static LatestRows of(ReadView view, Path directory) throws StorageException, IOException {
+    /** Those of a state that nobody changes. Also checks that every row decrypts, which saves a pass over data that is not cached. */
+    public static LatestRows of(ReadView view, Path directory, RowDecryptor decryptor)
+            throws StorageException, IOException, UnreadableRowException {
         LatestRows latest = new LatestRows(directory);
         KeyValueRow fields = new KeyValueRow();
         try (RowCursor cursor = view.scan(Tables.KEY, new byte[0], null)) {
             while (cursor.next()) {
-                latest.put(fields.read(cursor.value()).key(), cursor.key());
+                byte[] rowKey = cursor.key();
+                byte[] row = cursor.value();
+                latest.put(fields.read(row).key(), rowKey);
+                if (!Revision.isTombstone(rowKey)) {
+                    var unused = decryptor.plain(row);
+                }
             }
         }
         return latest;

@@ -16,7 +16,6 @@ import io.garboard.core.storage.EngineLoader;
 import io.garboard.core.storage.EngineLoader.EngineFailure;
 import io.garboard.core.storage.Tables;
 import io.garboard.spi.storage.ReadView;
-import io.garboard.spi.storage.RowCursor;
 import io.garboard.spi.storage.StateMachineStorage;
 import io.garboard.spi.storage.StorageException;
 import io.garboard.spi.storage.Table;
@@ -185,15 +184,8 @@ public final class Restore {
             encryption.load(view);
             RowDecryptor decryptor = decryption.of(encryption.state());
             // The hash skips old rows, some of which clients can still read.
-            try (RowCursor rows =
-                    view.scan(Tables.KEY, new byte[0], Revision.key(Math.max(0, compactRevision) + 1, 0))) {
-                while (rows.next()) {
-                    if (!Revision.isTombstone(rows.key())) {
-                        var unused = decryptor.plain(rows.value());
-                    }
-                }
-            }
-            return LoadedKeySpace.hash(view, compactRevision, revision, decryptor, LatestRows.of(view, work))
+            LatestRows latest = LatestRows.of(view, work, decryptor);
+            return LoadedKeySpace.hash(view, compactRevision, revision, decryptor, latest)
                     .hash();
         } catch (UnreadableRowException e) {
             throw new IOException(e.getMessage(), e);

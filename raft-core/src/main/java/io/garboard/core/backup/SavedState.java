@@ -14,6 +14,7 @@ import io.garboard.core.membership.ClusterMemberJson;
 import io.garboard.core.row.KeyValueRow;
 import io.garboard.core.row.Revision;
 import io.garboard.core.storage.Tables;
+import io.garboard.core.wal.BulkFile;
 import io.garboard.etcd.rpc.AlarmMember;
 import io.garboard.etcd.rpc.AlarmType;
 import io.garboard.spi.storage.StateMachineStorage;
@@ -37,6 +38,7 @@ import java.util.TreeMap;
 import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A file that {@code snapshot save} has made, here or at an etcd: a database, and behind it its SHA-256.
@@ -64,6 +66,7 @@ public final class SavedState implements Closeable {
 
     private final Path path;
     private final BoltFile database;
+    private @Nullable FileChannel scratch;
 
     SavedState(Path path, BoltFile database) {
         this.path = path;
@@ -98,6 +101,18 @@ public final class SavedState implements Closeable {
     public static SavedState openPart(Path path) throws IOException {
         checkDigest(path);
         return new SavedState(path, BoltFile.open(path));
+    }
+
+    /** As {@link #openPart}, for a temporary copy: closing it destroys the file's content. */
+    public static SavedState openScratch(Path path) throws IOException {
+        SavedState state = openPart(path);
+        try {
+            state.scratch = FileChannel.open(path, StandardOpenOption.WRITE);
+            return state;
+        } catch (IOException e) {
+            state.close();
+            throw e;
+        }
     }
 
     private static void checkDigest(Path path) throws IOException {
@@ -321,6 +336,11 @@ public final class SavedState implements Closeable {
 
     @Override
     public void close() throws IOException {
-        database.close();
+        try (FileChannel file = scratch) {
+            database.close();
+            if (file != null) {
+                BulkFile.shrink(file);
+            }
+        }
     }
 }

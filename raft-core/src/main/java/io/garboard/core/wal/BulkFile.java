@@ -3,8 +3,10 @@ package io.garboard.core.wal;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.concurrent.locks.LockSupport;
 
 /**
  * A large file that may share a disk with the WAL, fsynced every few megabytes. Otherwise the kernel collects gigabytes of dirty
@@ -13,6 +15,7 @@ import java.nio.file.Path;
 public final class BulkFile implements DiskFile {
 
     static final int FSYNC_BYTES = 4 << 20;
+    static final int SHRINK_BYTES = 8 << 20;
 
     private final DiskFile file;
     private long dirtyBytes;
@@ -25,6 +28,22 @@ public final class BulkFile implements DiskFile {
     public static OutputStream newOutputStream(Path path) throws IOException {
         // A mounted bucket uploads the whole file at each fsync.
         return isOnFuse(path) ? Files.newOutputStream(path) : new BulkFile(new FileDisk().open(path)).asStream();
+    }
+
+    /**
+     * Frees most of a scratch file that is about to be deleted, a few megabytes at a time. Freeing a gigabyte at once can hold up the
+     * WAL's fsyncs for half a second.
+     */
+    public static void shrink(FileChannel scratch) {
+        try {
+            for (long size = scratch.size() - SHRINK_BYTES; size > 0; size -= SHRINK_BYTES) {
+                long start = System.nanoTime();
+                scratch.truncate(size).force(false);
+                LockSupport.parkNanos(System.nanoTime() - start);
+            }
+        } catch (IOException e) {
+            // The deletion frees the rest.
+        }
     }
 
     private static boolean isOnFuse(Path path) {

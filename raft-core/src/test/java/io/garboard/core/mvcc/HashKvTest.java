@@ -137,7 +137,7 @@ class HashKvTest {
                             expected.compactRevision(),
                             expected.revision(),
                             RowDecryptor.IDENTITY,
-                            LatestRows.of(view.view(), directory)))
+                            LatestRows.of(view.view(), directory, row -> row)))
                     .isEqualTo(expected);
         }
         ofRestored++;

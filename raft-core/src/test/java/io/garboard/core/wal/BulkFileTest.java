@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,6 +29,15 @@ class BulkFileTest {
                 assertThat(disk.forces()).isEqualTo(pieces / 4);
             }
         }
+    }
+
+    @Test
+    void shrinkingLeavesAtMostOneStepForTheDeletion(@TempDir Path directory) throws IOException {
+        Path file = Files.write(directory.resolve("scratch"), new byte[2 * BulkFile.SHRINK_BYTES + 7]);
+        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+            BulkFile.shrink(channel);
+        }
+        assertThat(file).hasSize(7);
     }
 
     @Test

@@ -11,6 +11,7 @@ import io.garboard.core.datadir.Name;
 import io.garboard.core.row.RowDecryptor;
 import io.garboard.core.row.RowDecryptor.UnreadableRowException;
 import io.garboard.core.storage.ChecksummedStorage;
+import io.garboard.core.wal.BulkFile;
 import io.garboard.server.config.ServerConfig;
 import io.garboard.server.launch.DataDirectory;
 import io.garboard.server.launch.DataDirectory.Work;
@@ -20,10 +21,14 @@ import io.garboard.spi.storage.StateMachineStorage;
 import io.garboard.spi.storage.StateMachineStorageProvider;
 import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Restores into an engine of the member's kind, in its data directory, and deletes that again. Only reads from the
@@ -42,22 +47,36 @@ record TestRestoration(
 
     @Override
     public Optional<Restored> restore(RestorePlan plan, long compactRevision) throws IOException {
-        if (Files.getFileStore(data.dir().path(Name.STORAGE)).getUsableSpace()
-                < ROOM_FACTOR * KeptCopiesMonitor.sizeBytes(List.of(data.dir().path(Name.STORAGE)))) {
+        long sizeBytes = KeptCopiesMonitor.sizeBytes(List.of(data.dir().path(Name.STORAGE)));
+        if (Files.getFileStore(data.dir().path(Name.STORAGE)).getUsableSpace() < ROOM_FACTOR * sizeBytes) {
             return Optional.empty();
         }
         try (Work work = data.work("test-restore")) {
             Path engineDirectory = Files.createDirectory(work.directory().resolve("storage"));
             StateMachineStorage engine =
                     ChecksummedStorage.of(backend.open(config.core().storage(engineDirectory)));
-            try {
+            ScratchPages pages = new ScratchPages(work.directory(), ROOM_FACTOR * sizeBytes);
+            try (pages) {
                 return Optional.of(
                         new ChainReader(store, work.directory()).test(plan, engine, compactRevision, this::decryptor));
             } finally {
                 engine.close();
+                shrinkFiles(engineDirectory);
             }
         } catch (StorageException e) {
             throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    private static void shrinkFiles(Path directory) {
+        try (Stream<Path> files = Files.find(directory, Integer.MAX_VALUE, (path, file) -> file.isRegularFile())) {
+            for (Path path : files.toList()) {
+                try (FileChannel file = FileChannel.open(path, StandardOpenOption.WRITE)) {
+                    BulkFile.shrink(file);
+                }
+            }
+        } catch (IOException | UncheckedIOException e) {
+            // The deletion frees the rest, and this is no fault of the backup.
         }
     }
 

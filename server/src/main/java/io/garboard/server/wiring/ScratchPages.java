@@ -1,0 +1,96 @@
+package io.garboard.server.wiring;
+
+import com.sun.management.OperatingSystemMXBean;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.TimeUnit;
+import jnr.ffi.LibraryLoader;
+import jnr.ffi.Platform;
+import jnr.ffi.types.off_t;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Until it is closed, drops the open files of a scratch directory from the page cache, so that they do not evict the member's data.
+ * It goes by file descriptor, which covers every engine, and files that are already unlinked.
+ */
+final class ScratchPages implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ScratchPages.class);
+    private static final Path DESCRIPTORS = Path.of("/proc/self/fd");
+    private static final int POSIX_FADV_DONTNEED = 4;
+    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+    /** With thousands of connections a pass takes longer; this keeps it to a twentieth of a core. */
+    private static final int PAUSE_FACTOR = 20;
+
+    /** Bound to the C library by name. */
+    public interface Libc {
+        int posix_fadvise(int descriptor, @off_t long offset, @off_t long length, int advice);
+    }
+
+    private static final class Loaded {
+        static final Libc LIBC = LibraryLoader.create(Libc.class)
+                .load(Platform.getNativePlatform().getStandardCLibraryName());
+    }
+
+    private final Thread thread;
+
+    /** Does nothing if memory holds {@code cachedBytes} beside the heap: reading the files from disk would then only slow the WAL. */
+    ScratchPages(Path directory, long cachedBytes) {
+        thread = new Thread(() -> run(directory), "garboard-scratch-pages");
+        thread.setDaemon(true);
+        if (Files.isDirectory(DESCRIPTORS)
+                && ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system
+                && system.getTotalMemorySize() - Runtime.getRuntime().maxMemory() < cachedBytes) {
+            thread.start();
+        }
+    }
+
+    private static void run(Path directory) {
+        try {
+            while (true) {
+                long start = System.nanoTime();
+                release(directory);
+                TimeUnit.NANOSECONDS.sleep(
+                        Math.min(20 * PAUSE_NANOS, Math.max(PAUSE_NANOS, PAUSE_FACTOR * (System.nanoTime() - start))));
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (IOException | DirectoryIteratorException | LinkageError e) {
+            LOG.debug("cannot drop {} from the page cache: {}", directory, e.toString());
+        }
+    }
+
+    /** One pass. The kernel keeps dirty and mapped pages, and a later pass gets them. */
+    static void release(Path directory) throws IOException {
+        Path real = directory.toRealPath();
+        try (DirectoryStream<Path> descriptors = Files.newDirectoryStream(DESCRIPTORS)) {
+            for (Path descriptor : descriptors) {
+                if (isInside(descriptor, real)) {
+                    // Only a hint, so no harm is done if the number has just been reused.
+                    var unused = Loaded.LIBC.posix_fadvise(
+                            Integer.parseInt(String.valueOf(descriptor.getFileName())), 0, 0, POSIX_FADV_DONTNEED);
+                }
+            }
+        }
+    }
+
+    private static boolean isInside(Path descriptor, Path directory) {
+        try {
+            return Files.readSymbolicLink(descriptor).startsWith(directory);
+        } catch (IOException e) {
+            // Closed meanwhile.
+            return false;
+        }
+    }
+
+    @Override
+    public void close() {
+        thread.interrupt();
+    }
+}
