@@ -44,7 +44,7 @@ public interface StateMachine {
         return false;
     }
 
-    /** A repair is about to drop entries from the WAL: keeps a copy until the other members have supplied them. At start. */
+    /** A repair is about to drop entries from the WAL: keeps a copy for the operator. At start. */
     default void keepWal() throws IOException {}
 
     /**

@@ -51,7 +51,7 @@ public record ClusterGoal(
             return "rejected-" + values();
         }
 
-        /** Recorded once this member has read the files and tried the keys. Until then it does not stop for the restore. */
+        /** Recorded once this member has read the files and tried the keys, or has left that to the founder. Until then it runs. */
         public String verification() {
             return "verified-" + values();
         }

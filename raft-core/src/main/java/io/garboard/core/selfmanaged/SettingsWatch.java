@@ -135,6 +135,9 @@ public final class SettingsWatch {
                 .isEmpty()) {
             record(restore.rejection());
             return false;
+        } else if (!own.getLeader() && isAwaited(restore, goal, peers)) {
+            record(restore.verification());
+            return true;
         } else if (possibleRestoreId.isEmpty()) {
             return false;
         }
@@ -148,6 +151,19 @@ public final class SettingsWatch {
         }
         record(restore.verification());
         return true;
+    }
+
+    /** Whether so many have stopped for it that no quorum is left. Only the founder needs to read the files then. */
+    private static boolean isAwaited(ClusterGoal.Restore restore, ClusterGoal goal, Survey peers) {
+        List<ManagedMember> stopped = goal.members().stream()
+                .filter(member -> {
+                    ManagedStatus peer = peers.of(member);
+                    return peer != null
+                            && peer.getState() != ManagedStatus.State.RUNNING
+                            && peer.getRestoreId().equals(restore.id());
+                })
+                .toList();
+        return stopped.contains(goal.founder()) && goal.members().size() - stopped.size() < goal.majority();
     }
 
     private void report(String text) {

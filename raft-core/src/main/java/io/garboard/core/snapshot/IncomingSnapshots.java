@@ -262,7 +262,7 @@ public final class IncomingSnapshots {
         return installer.isRebuilding();
     }
 
-    /** At start: keeps a copy of the WAL until a repair is complete. */
+    /** At start: keeps a copy of the WAL for the operator. */
     public void keepWal() throws IOException {
         installer.keepWal();
     }

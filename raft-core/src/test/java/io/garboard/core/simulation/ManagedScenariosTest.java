@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.garboard.core.selfmanaged.ClusterGoal;
 import java.util.List;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -63,19 +64,31 @@ class ManagedScenariosTest {
         assertThat(members).allMatch(machine -> machine.copies().isEmpty());
     }
 
+    @Test
+    void aMemberThatCannotReadTheBackupsDoesNotHoldUpAMajorityThatHasStopped() {
+        onThreeMembers(false, () -> {
+            simulation.store.backUp(simulation.checks.current.id, simulation.checks.current.keys);
+            simulation.store.unreadableFor = List.of(members.get(2));
+
+            rollOut(new ClusterGoal.Restore("a", null, 0, ""), null);
+
+            assertThat(simulation.counts).containsEntry("restores by setting", 1);
+        });
+    }
+
     @ParameterizedTest
     @CsvSource({"false, false", "false, true", "true, false", "true, true"})
     void aClusterServesUntilItsRestoreCanWork(boolean followsFile, boolean isListed) {
         onThreeMembers(followsFile, () -> {
             simulation.store.backUp(simulation.checks.current.id, simulation.checks.current.keys);
             simulation.store.failing = !isListed;
-            simulation.store.unreadable = true;
+            simulation.store.unreadableFor = members;
 
             rollOut(new ClusterGoal.Restore("a", null, 0, ""), null);
 
             assertWritesGoOn();
             simulation.store.failing = false;
-            simulation.store.unreadable = false;
+            simulation.store.unreadableFor = List.of();
         });
         assertThat(simulation.counts).containsEntry("restores by setting", 1);
     }

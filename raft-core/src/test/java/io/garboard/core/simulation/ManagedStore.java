@@ -32,8 +32,8 @@ final class ManagedStore {
 
     boolean failing;
 
-    /** Whether its files can be listed, but not read. */
-    boolean unreadable;
+    /** The machines that can list its files, but not read them. */
+    List<ManagedMachine> unreadableFor = List.of();
 
     /** Whether a restore drill has left a second history. */
     boolean hasRival;
@@ -73,7 +73,7 @@ final class ManagedStore {
 
             @Override
             public void verify(ClusterGoal.Restore setting) throws IOException {
-                if (failing || unreadable || keys == null) {
+                if (failing || unreadableFor.contains(machine) || keys == null) {
                     throw new IOException("the download failed");
                 }
             }
@@ -96,7 +96,7 @@ final class ManagedStore {
                     Reset reset)
                     throws IOException {
                 if (failing
-                        || unreadable
+                        || unreadableFor.contains(machine)
                         || keys == null
                         || (simulation.faults.active && machine.random.nextInt(8) == 0)) {
                     throw new IOException("the download failed");
