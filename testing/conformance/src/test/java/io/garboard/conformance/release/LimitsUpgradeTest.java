@@ -43,11 +43,11 @@ class LimitsUpgradeTest {
             Await.until(
                     PATIENCE,
                     cluster::logTails,
-                    () -> isRefused(cluster.member(0))
+                    () -> isRefused(cluster.member(1))
                             && cluster.etcdctl().insist("alarm", "list").out().contains("NOSPACE"));
-            Await.until(PATIENCE, cluster::logTails, () -> isRefused(cluster.member(0)));
+            Await.until(PATIENCE, cluster::logTails, () -> isRefused(cluster.member(1)));
 
-            upgrade(cluster.member(1));
+            upgrade(cluster.member(2));
             for (int round = 0; round < 3; round++) {
                 for (ServerProcess member : cluster.members()) {
                     assertThat(new Etcdctl(member.endpoint())
@@ -59,12 +59,12 @@ class LimitsUpgradeTest {
             }
             assertThat(hashes(cluster)).hasSize(1);
 
-            upgrade(cluster.member(0));
+            upgrade(cluster.member(1));
             Await.until(PATIENCE, cluster::logTails, () -> !cluster.etcdctl()
                     .insist("put", "/registry/configmaps/shop/a", "v")
                     .err()
                     .contains(NO_SPACE));
-            Await.until(PATIENCE, cluster::logTails, () -> isRefused(cluster.member(0)));
+            Await.until(PATIENCE, cluster::logTails, () -> isRefused(cluster.member(1)));
             assertThat(cluster.etcdctl()
                             .insist("put", "/registry/configmaps/shop/b", "v")
                             .out())
