@@ -11,6 +11,7 @@ import (
 	"net"
 	"os"
 	"strconv"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -25,6 +26,21 @@ func must[T any](value T, err error) T {
 		log.Fatal(err)
 	}
 	return value
+}
+
+func each(count int, task func(int)) {
+	const workers = 32
+	var all sync.WaitGroup
+	for w := 0; w < workers; w++ {
+		all.Add(1)
+		go func(w int) {
+			defer all.Done()
+			for i := w; i < count; i += workers {
+				task(i)
+			}
+		}(w)
+	}
+	all.Wait()
 }
 
 func main() {
@@ -43,20 +59,20 @@ func main() {
 	})
 	key := func(i int) string { return fmt.Sprintf("/registry/example.com/kind%d/a", i) }
 	clients, watches := make([]*clientv3.Client, count), make([]clientv3.WatchChan, count)
-	for i := range clients {
+	each(count, func(i int) {
 		clients[i] = must(clientv3.New(clientv3.Config{Endpoints: os.Args[1:2], TLS: tls, Logger: zap.NewNop(), DialOptions: []grpc.DialOption{dial},
 			DialKeepAliveTime: 30 * time.Second, DialKeepAliveTimeout: 10 * time.Second}))
 		watches[i] = clients[i].Watch(ctx, key(i), clientv3.WithPrevKV())
 		if (i+1)%1000 == 0 {
 			fmt.Println(i+1, "open")
 		}
-	}
+	})
 	time.Sleep(time.Minute)
-	for i, client := range clients {
-		must(client.Put(ctx, key(i), "v"))
+	each(count, func(i int) {
+		must(clients[i].Put(ctx, key(i), "v"))
 		if response := <-watches[i]; len(response.Events) != 1 {
 			log.Fatalf("watch %d has no event: %v", i, response.Err())
 		}
-	}
+	})
 	fmt.Println(count, "connections stayed open, and each got its event")
 }
