@@ -128,6 +128,10 @@ final class Database {
 
     /** A connection for one view at a time. */
     Connection openReader() throws SQLException {
+        return openReader(file);
+    }
+
+    static Connection openReader(Path file) throws SQLException {
         SQLiteConfig config = config(READER_CACHE_KIB);
         config.setReadOnly(true);
         return connect(file, config);
@@ -183,7 +187,9 @@ final class Database {
             StorageFiles.protect(target);
             StorageFiles.force(target);
         } catch (SQLException e) {
-            throw SqliteFailures.of(e, "copy " + file + " to", target);
+            throw SqliteFailures.isDamage(e)
+                    ? SqliteFailures.of(e, "copy", file)
+                    : SqliteFailures.of(e, "copy " + file + " to", target);
         } catch (IOException e) {
             throw SqliteFailures.of(e, "copy " + file + " to", target);
         }

@@ -41,7 +41,7 @@ final class SqliteFailures {
                         kind, what + ": make room on the disk, or raise " + SqliteOptions.MAX_SIZE.name(), e);
             case TRANSIENT -> new StorageException(kind, what + ": it may work the next time", e);
             case CORRUPT, REFUSED ->
-                isDamage(e)
+                isDamage(e) && CorruptionCheck.confirms(file)
                         ? StorageException.damage(what + ": restore from a backup or from another member", e)
                         : new StorageException(kind, what + ": check the disk, its mount and its permissions", e);
         };
@@ -59,7 +59,7 @@ final class SqliteFailures {
                         || e.getResultCode() == SQLiteErrorCode.SQLITE_IOERR_DIR_FSYNC);
     }
 
-    private static boolean isDamage(SQLException e) {
+    static boolean isDamage(SQLException e) {
         int code = e.getErrorCode() & 0xff;
         return code == CORRUPT || code == NOT_A_DATABASE;
     }
