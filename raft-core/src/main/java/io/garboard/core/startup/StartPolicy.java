@@ -140,10 +140,9 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
         } else if (state.engine() != DirState.Engine.ABSENT
                 && !state.backend().isEmpty()
                 && !flags.installed().contains(state.backend())) {
-            return dir.root() + " was written by backend '" + state.backend()
-                    + "', which is needed to open or convert it:"
-                    + " put its plug-in in --plugin-dir. If there is no such backend, " + dir.path(Name.ENGINE)
-                    + " is corrupt: write the right one of " + new TreeSet<>(flags.installed()) + " into it";
+            return dir.path(Name.ENGINE) + " is corrupt, or names a backend that is not installed: '" + state.backend()
+                    + "'. If this member has used that backend, add its plug-in to --plugin-dir. Otherwise write the right one of "
+                    + new TreeSet<>(flags.installed()) + " into the file";
         } else if (flags.goal() != null && !state.hasWal() && state.engine() != DirState.Engine.ABSENT) {
             return "there is no WAL in " + dir.wal();
         } else if (flags.goal() != null && !state.hasWal() && !state.copies().isEmpty()) {

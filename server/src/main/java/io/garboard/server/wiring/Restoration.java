@@ -107,8 +107,10 @@ public final class Restoration {
                 throw new IOException(
                         dir.path(Name.STORAGE) + " holds no readable data: restore from a snapshot or another member");
             } else if (!backend.equals(state.backend())) {
-                throw new IOException(directory + " was written by backend '" + state.backend()
-                        + "': put its plug-in in --plugin-dir");
+                throw new IOException(
+                        dir.path(Name.ENGINE) + " is corrupt, or names a backend that is not installed: '"
+                                + state.backend()
+                                + "'. If the member has used that backend, add its plug-in to --plugin-dir. Otherwise correct the file");
             }
             try (StateMachineStorage engine = host.engines(backend).open(dir.path(Name.STORAGE));
                     ReadView view = engine.openReadView()) {

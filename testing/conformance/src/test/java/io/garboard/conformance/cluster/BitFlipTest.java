@@ -28,13 +28,14 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Flips bits anywhere in one member's files, and restarts it as a kubelet would. It must end with its peers' data, or stay down
- * with an error that names the next step, and no read may be wrong meanwhile. {@code -Drounds=N} runs more.
+ * with an error that names the corrupt file and the next step, and no read may be wrong meanwhile. {@code -Dflip.rounds=N} runs more.
  */
 @Tag("conformance")
 class BitFlipTest {
@@ -46,10 +47,16 @@ class BitFlipTest {
     private static final ByteString ALL = ByteString.copyFrom(new byte[1]);
 
     private final long seed = Long.getLong("seed", 1);
-    private final int rounds = Integer.getInteger("rounds", 8);
+    private final int rounds = Integer.getInteger("flip.rounds", 8);
     private final SplittableRandom random = new SplittableRandom(seed);
 
     private record Flip(Path file, long offset, int mask) {
+
+        String expectedError() {
+            return file.endsWith("ENGINE")
+                    ? "cannot start.*" + Pattern.quote(file + " is corrupt") + ".*write the right one"
+                    : "cannot start.*corrupt.*" + Pattern.quote(file.getParent().toString()) + ".*(restore|remove)";
+        }
 
         void apply() throws IOException {
             try (RandomAccessFile open = new RandomAccessFile(file.toFile(), "rw")) {
@@ -67,6 +74,7 @@ class BitFlipTest {
                 List.of(ServerKind.GARBOARD_LMDB, ServerKind.GARBOARD_SQLITE, ServerKind.GARBOARD_LMDB);
         try (ClusterProcesses cluster = ClusterProcesses.launch(kinds);
                 EtcdClient healthy = cluster.member(3).connect()) {
+            List<String> outcomes = new ArrayList<>();
             for (int round = 0; round < rounds; round++) {
                 ServerProcess victim = cluster.member(1 + round % 2);
                 write(healthy);
@@ -80,17 +88,29 @@ class BitFlipTest {
                 write(healthy);
                 try {
                     String outcome = supervise(victim, healthy, flips);
+                    outcomes.add(outcome);
                     System.out.println("round " + round + ", " + victim.kind() + ", " + flips + ": " + outcome);
                 } catch (AssertionError | RuntimeException e) {
                     throw new AssertionError(
                             "round " + round + " after " + flips + "\n" + victim.logTail()
                                     + "\nreplay: mvn -Dquickly -Pconformance -pl :conformance -am verify"
                                     + " -Dtest=BitFlipTest -Dsurefire.failIfNoSpecifiedTests=false -Dseed=" + seed
-                                    + " -Drounds=" + (round + 1),
+                                    + " -Dflip.rounds=" + (round + 1),
                             e);
                 }
             }
+            assertThat(outcomes).anyMatch(outcome -> outcome.startsWith("serves"));
+            flipBackendName(cluster.member(1), healthy);
         }
+    }
+
+    /** The result could be a plug-in's name, so the member must not guess. */
+    private static void flipBackendName(ServerProcess victim, EtcdClient healthy) throws IOException {
+        victim.stop();
+        Flip flip = new Flip(victim.dataDirectory().resolve("member/storage/ENGINE"), 3, 1);
+        flip.apply();
+        assertThat(supervise(victim, healthy, List.of(flip))).contains("stays down", "'lmdc'", "[lmdb, sqlite]");
+        assertThat(assertSameData(victim, healthy)).isTrue();
     }
 
     /** Overwrites and deletes, so that a lost row brings an older value back. */
@@ -177,7 +197,7 @@ class BitFlipTest {
         }
         String log = victim.log().substring(logLength);
         assertThat(victim.awaitEnd()).as("a refusal, not a crash loop").isEqualTo(1);
-        assertThat(log).containsPattern("cannot start.*(restore|remove|put its plug-in)");
+        assertThat(flips).anySatisfy(flip -> assertThat(log).containsPattern(flip.expectedError()));
         for (Flip flip : flips) {
             if (Files.exists(flip.file())) {
                 flip.apply();
