@@ -153,8 +153,6 @@
             <manifestEntries>
               <!-- LMDB, SQLite and Netty load native code; from JDK 24 on that warns unless it is allowed. -->
               <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
-              <!-- See io.garboard.server.launch.UnsafeMemoryAccess. -->
-              <Add-Opens>java.base/jdk.internal.misc</Add-Opens>
             </manifestEntries>
           </archive>
         </configuration>

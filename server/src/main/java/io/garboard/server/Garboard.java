@@ -6,13 +6,11 @@ import io.garboard.server.config.ConfigException;
 import io.garboard.server.config.ConfigLoader;
 import io.garboard.server.config.ServerConfig;
 import io.garboard.server.flags.FlagException;
-import io.garboard.server.launch.CompilerGate;
 import io.garboard.server.launch.ExitCode;
 import io.garboard.server.launch.HaltingFaultHandler;
 import io.garboard.server.launch.NameResolution;
 import io.garboard.server.launch.ProxyProcess;
 import io.garboard.server.launch.ServerProcess;
-import io.garboard.server.launch.UnsafeMemoryAccess;
 import io.garboard.server.launch.Version;
 import io.garboard.server.logging.ErrorText;
 import io.garboard.server.logging.Printable;
@@ -36,8 +34,6 @@ public final class Garboard {
     /** Set by the launcher if stdout is a terminal: System.console() says so on some releases of Java, and not on others. */
     private static final String ON_TERMINAL = "garboard.terminal";
 
-    private static final List<String> SERVERS = List.of("server", "etcd", "proxy", "rehearse");
-
     private final PrintStream out;
     private final PrintStream err;
     private final long startNanos = System.nanoTime();
@@ -49,10 +45,6 @@ public final class Garboard {
 
     /** Runs until a signal ends the process, or exits with one of {@link ExitCode}. */
     public static void main(String[] arguments) throws InterruptedException {
-        if (arguments.length > 0 && SERVERS.contains(arguments[0])) {
-            CompilerGate.start();
-        }
-        UnsafeMemoryAccess.allow();
         NameResolution.useSystemResolver();
         int code = new Garboard(System.out, System.err).run(List.of(arguments), System.getenv());
         System.exit(code);

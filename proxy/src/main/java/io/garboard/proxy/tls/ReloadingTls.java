@@ -149,9 +149,7 @@ public final class ReloadingTls implements TlsProvider {
             // Whoever lists suites may leave out those that HTTP/2 asks for, as in etcd.
             tls.allowsUnsafeCiphers(true);
         }
-        ListenerContext listener =
-                new ListenerContext(config, () -> identity.get().orElseThrow(), trusted::get, trust(null));
-        server.tlsProvider(this, tls.build()).childChannelPipelineCustomizer(listener::install);
+        server.tlsProvider(this, tls.build());
     }
 
     /**

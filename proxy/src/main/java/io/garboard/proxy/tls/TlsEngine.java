@@ -46,14 +46,15 @@ public final class TlsEngine {
 
     /** Loads the classes of a handshake ahead of the first one. */
     public static void preload() {
-        NettySelfTest.run();
         try {
+            // Its initializer runs a self-test, which is the slowest step of a start with TLS.
+            Class.forName("io.netty.handler.ssl.JdkSslServerContext");
             SSLContext context = SSLContext.getInstance("TLS");
             context.init(null, new TrustManager[0], null);
             SSLEngine engine = context.createSSLEngine();
             engine.setUseClientMode(true);
             engine.beginHandshake();
-        } catch (GeneralSecurityException | SSLException e) {
+        } catch (ClassNotFoundException | GeneralSecurityException | SSLException e) {
             // Reported when the certificates are loaded.
         }
     }

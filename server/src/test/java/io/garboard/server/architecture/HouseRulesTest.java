@@ -1,5 +1,7 @@
 package io.garboard.server.architecture;
 
+import static com.tngtech.archunit.core.domain.JavaAccess.Predicates.target;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
@@ -60,6 +62,15 @@ class HouseRulesTest {
             .accessField(System.class, "out")
             .orShould()
             .accessField(System.class, "err");
+
+    @ArchTest
+    static final ArchRule nothingBypassesAccessChecks = noClasses()
+            .should()
+            .accessTargetWhere(target(nameMatching("setAccessible|trySetAccessible|privateLookupIn")))
+            .orShould()
+            .dependOnClassesThat()
+            .haveNameMatching("sun\\.misc\\.Unsafe|jdk\\.internal\\..*")
+            .because("the JVM and the libraries run as their makers ship them (ADR 0042)");
 
     /** Two records with equal bytes in two arrays would not be equal, and the array could be changed from outside. */
     private static ArchCondition<JavaClass> haveNoByteArrayComponent() {
