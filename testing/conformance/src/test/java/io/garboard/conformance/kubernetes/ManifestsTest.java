@@ -206,6 +206,11 @@ class ManifestsTest {
                                 "--ignore-not-found",
                                 "-o=jsonpath={.data.main\\.yaml}"),
                         substitutes));
+        JsonObject startup = container.getAsJsonObject("startupProbe");
+        assertThat(startup.get("periodSeconds").getAsInt()
+                        * startup.get("failureThreshold").getAsInt())
+                .as("seconds for a start, which takes about a minute under a CPU limit of 100m")
+                .isGreaterThanOrEqualTo(300);
         List<String> command = new ArrayList<>(Tool.GARBOARD.command());
         for (JsonElement argument : container.getAsJsonArray("args")) {
             command.add(substitute(argument.getAsString(), substitutes));
