@@ -5,19 +5,67 @@ on:
     branches: [main]
   pull_request:
   workflow_call:
+  schedule:
+    - cron: '17 2 * * 0'
+  workflow_dispatch:
+    inputs:
+      extended:
+        description: Run the extended parts instead of the gate
+        type: boolean
 
 permissions:
   contents: read
 
 jobs:
-  gate:
+  list:
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    outputs:
+      parts: ${{ steps.list.outputs.parts }}
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - id: list
+        shell: bash
+        env:
+          SUITE: ${{ (github.event_name == 'schedule' || inputs.extended) && 'extended' || '' }}
+        run: .ci/run --list "$SUITE" | jq -Rnr '"parts=\([inputs])"' >>"$GITHUB_OUTPUT"
+
+  part:
+    name: ${{ matrix.part }}
+    needs: list
+    runs-on: ubuntu-24.04
+    timeout-minutes: ${{ (github.event_name == 'schedule' || inputs.extended) && 360 || 90 }}
+    strategy:
+      fail-fast: false
+      matrix:
+        part: ${{ fromJSON(needs.list.outputs.parts) }}
+    env:
+      PART: ${{ matrix.part }}
     steps:
       - uses: actions/checkout@v6
         with:
           fetch-depth: 0 # The upgrade tests build earlier releases.
           persist-credentials: false
+      - uses: actions/cache@v4
+        with:
+          path: ~/ci-cache
+          key: ${{ matrix.part }}-${{ hashFiles('pom.xml', '.ci/build-release', 'testing/conformance/**/Release.java') }}
       - run: docker build --tag garboard-ci - <.ci/Dockerfile
-      # Tests mount file systems, and start containers with a memory limit.
-      - run: docker run --rm --init --privileged --cgroupns host --shm-size 1g --volume "$PWD:/garboard" garboard-ci bash .ci/run
+      # Tests mount file systems, and start containers with a memory limit. /tmp is a volume because overlays do not nest.
+      - run: >
+          docker run --rm --init --privileged --cgroupns host --shm-size 1g --volume "$PWD:/garboard" --volume /tmp
+          --volume "$HOME/ci-cache/maven:/root/.m2" --volume "$HOME/ci-cache/garboard:/root/.cache/garboard"
+          garboard-ci bash .ci/run "$PART"
+      - name: Let the cache read root's files
+        run: sudo chown -R "$USER" ~/ci-cache
+
+  # The one check to require. It always runs, since a skipped job would count as passed.
+  gate:
+    if: always()
+    needs: part
+    runs-on: ubuntu-24.04
+    steps:
+      - env:
+          RESULT: ${{ needs.part.result }}
+        run: test "$RESULT" = success

@@ -103,7 +103,7 @@
         <configuration>
           <excludedGroups>${conformance.excluded}</excludedGroups>
           <!-- Most of the time goes into waiting for servers to start, to end and to make up their minds. -->
-          <forkCount>2</forkCount>
+          <forkCount>3</forkCount>
         </configuration>
       </plugin>
     </plugins>

@@ -273,7 +273,7 @@ class BackupTest {
                 cluster.etcdctl().run("move-leader", cluster.hexIdOf(cluster.member(1)));
             }
             // Whoever leads saves until it has heard from the named one.
-            Await.until(PATIENCE, cluster::logTails, () -> {
+            Await.eagerly(PATIENCE, cluster::logTails, () -> {
                 ServerMetrics leader = new ServerMetrics(cluster.leader());
                 double before = leader.value(SAVED_REVISION);
                 for (int i = 0; i < 3; i++) {

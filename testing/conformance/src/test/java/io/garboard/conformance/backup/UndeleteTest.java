@@ -9,9 +9,9 @@ import io.garboard.conformance.harness.Await;
 import io.garboard.conformance.harness.EncryptionFiles;
 import io.garboard.conformance.harness.EtcdClient;
 import io.garboard.conformance.harness.Etcdctl;
+import io.garboard.conformance.harness.GarboardCommand;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
-import io.garboard.conformance.harness.Tool;
 import io.garboard.etcd.rpc.PutRequest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -40,8 +40,7 @@ class UndeleteTest {
 
     /** With a small heap, and no input. */
     private Process start(List<String> flags, String... arguments) throws IOException {
-        List<String> command = new ArrayList<>(Tool.GARBOARD.command());
-        command.add(1, "-Xmx56m");
+        List<String> command = new ArrayList<>(GarboardCommand.withOptions(List.of("-Xmx56m")));
         command.addAll(List.of(arguments));
         command.addAll(flags);
         Process process = new ProcessBuilder(command)
@@ -134,7 +133,7 @@ class UndeleteTest {
             assertThat(run(1, flags, "undelete", "--yes")).contains("permission denied");
             etcdctl.insist("--user=root:r", "role", "grant-permission", "app", "--prefix", "readwrite", "/app/");
             Process killed = start(flags, "undelete", "--yes");
-            Await.until(PATIENCE, server::logTail, () -> server.log().contains("undelete: ") || !killed.isAlive());
+            Await.eagerly(PATIENCE, server::logTail, () -> server.log().contains("undelete: ") || !killed.isAlive());
             killed.destroyForcibly().waitFor();
             String again = run(0, flags, "undelete", "--yes", "-w", "json");
 

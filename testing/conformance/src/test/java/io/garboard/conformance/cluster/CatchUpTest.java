@@ -107,7 +107,7 @@ class CatchUpTest {
      * What is there before can be had by a snapshot only from then on. How many puts share an entry is up to the server.
      */
     private void putUntilTheLogHasLostItsStart(EtcdClient client, ServerProcess member) {
-        Await.until(TIMEOUT, member::logTail, () -> {
+        Await.eagerly(TIMEOUT, member::logTail, () -> {
             put(client, 1, LARGE_BYTES);
             return !hasFirstSegment(member);
         });

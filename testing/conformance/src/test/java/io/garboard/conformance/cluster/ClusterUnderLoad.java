@@ -83,7 +83,7 @@ public final class ClusterUnderLoad implements AutoCloseable {
     /** A write that began after this call is acknowledged. */
     public void awaitWrites(String when) {
         long now = System.nanoTime();
-        Await.until(TIMEOUT, () -> "no write: " + when + "\n" + logs.get(), () -> {
+        Await.eagerly(TIMEOUT, () -> "no write: " + when + "\n" + logs.get(), () -> {
             watches.values().forEach(FollowedWatch::follow);
             return clients.stream().anyMatch(client -> client.hasWrittenSince(now));
         });
@@ -122,7 +122,7 @@ public final class ClusterUnderLoad implements AutoCloseable {
         // A write in doubt may still come: what is compared ends with one that comes after all of them.
         long last = barrier();
         for (FollowedWatch watch : watches.values()) {
-            Await.until(TIMEOUT, () -> "events up to " + watch.lastRevision() + " of " + last, () -> {
+            Await.eagerly(TIMEOUT, () -> "events up to " + watch.lastRevision() + " of " + last, () -> {
                 watch.follow();
                 return watch.lastRevision() >= last;
             });

@@ -53,7 +53,6 @@ class DisasterTest {
     private volatile boolean loaded;
 
     @Test
-    @Tag("slow")
     void whatWasSavedIsBack() throws Exception {
         EncryptionFiles keys = new EncryptionFiles(directory);
         try (S3TestServer s3 = S3TestServer.start(directory.resolve("s3"))) {
@@ -102,10 +101,10 @@ class DisasterTest {
         load.start();
         try {
             Instant begin = Instant.now();
-            Await.until(PATIENCE, cluster::logTails, () -> Instant.now().isAfter(begin.plus(LOAD.dividedBy(3))));
+            Await.eagerly(PATIENCE, cluster::logTails, () -> Instant.now().isAfter(begin.plus(LOAD.dividedBy(3))));
             // The store is away for longer than the members keep their history.
             s3.stop();
-            Await.until(PATIENCE, cluster::logTails, () -> Instant.now().isAfter(begin.plus(LOAD.dividedBy(2))));
+            Await.eagerly(PATIENCE, cluster::logTails, () -> Instant.now().isAfter(begin.plus(LOAD.dividedBy(2))));
             compact(cluster);
             s3.start();
             Instant back = Instant.now();

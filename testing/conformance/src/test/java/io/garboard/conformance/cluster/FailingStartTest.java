@@ -108,7 +108,7 @@ class FailingStartTest {
 
     /** Returns false if the start had fewer operations. */
     private static boolean endsWithFault(ServerProcess member, int logged, String replay) {
-        Await.until(
+        Await.eagerly(
                 PATIENCE,
                 () -> replay + "\n" + member.logTail(),
                 () -> !member.isRunning() || member.log().indexOf(STARTED, logged) >= 0);

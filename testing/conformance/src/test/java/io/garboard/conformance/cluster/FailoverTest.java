@@ -142,7 +142,7 @@ class FailoverTest {
             }
             cluster.leader().kill();
             for (ServerProcess member : cluster.running()) {
-                Await.until(Duration.ofMinutes(3), cluster::logTails, () -> knowsOfNoLeader(cluster.status(member)));
+                Await.eagerly(Duration.ofMinutes(3), cluster::logTails, () -> knowsOfNoLeader(cluster.status(member)));
                 checkMinority(member);
                 Status end = Objects.requireNonNull(watches.get(member)).get(3, TimeUnit.MINUTES);
                 assertThat(end.getCode()).isEqualTo(Status.Code.UNAVAILABLE);

@@ -120,7 +120,7 @@ class FullDiskTest {
     private static void fillTheLog(ClusterProcesses cluster, List<Writer> writers) throws Exception {
         ServerProcess sick = cluster.leader();
         Path filler = fill(logDisk(sick));
-        Await.until(TIMEOUT, cluster::logTails, () -> {
+        Await.eagerly(TIMEOUT, cluster::logTails, () -> {
             // What the log gives back, too.
             fill(logDisk(sick));
             return !sick.isRunning();

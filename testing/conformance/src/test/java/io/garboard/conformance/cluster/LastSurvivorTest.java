@@ -36,7 +36,7 @@ class LastSurvivorTest {
             }
 
             survivor.startWithoutWaiting("--drop-damaged-rows");
-            Await.until(Duration.ofMinutes(2), survivor::logTail, () -> survivor.log()
+            Await.eagerly(Duration.ofMinutes(2), survivor::logTail, () -> survivor.log()
                     .contains("is kept until the repair is complete"));
             survivor.kill();
             survivor.startWithoutWaiting("--force-new-cluster");

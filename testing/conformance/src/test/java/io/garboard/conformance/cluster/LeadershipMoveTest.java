@@ -100,7 +100,7 @@ class LeadershipMoveTest {
     /** {@link ClusterProcesses#leader} sends no credentials. */
     private static ServerProcess leader(ClusterProcesses cluster) {
         List<ServerProcess> leaders = new ArrayList<>();
-        Await.until(Duration.ofMinutes(3), cluster::logTails, () -> {
+        Await.eagerly(Duration.ofMinutes(3), cluster::logTails, () -> {
             cluster.running().stream().filter(LeadershipMoveTest::leads).forEach(leaders::add);
             return !leaders.isEmpty();
         });

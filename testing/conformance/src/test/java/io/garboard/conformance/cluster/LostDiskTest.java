@@ -40,7 +40,7 @@ class LostDiskTest {
             lost.startWithoutWaiting();
             // Whoever runs already would tell it at its start; now it has founded a cluster before it meets the other
             // one.
-            Await.until(TIMEOUT, lost::logTail, () -> lost.log().indexOf("listening for peers", logLength) > 0);
+            Await.eagerly(TIMEOUT, lost::logTail, () -> lost.log().indexOf("listening for peers", logLength) > 0);
             lagging.startWithoutWaiting();
             assertThat(lost.awaitEnd()).as(lost.logTail()).isEqualTo(4);
             assertThat(lost.log())

@@ -34,7 +34,6 @@ class MaintenanceTest {
     private final Map<String, List<Long>> pausesMillis = new LinkedHashMap<>();
 
     @Test
-    @Tag("slow")
     void clientsKeepWhatTheyWereToldWhileMembersChangeAndRestart() throws Exception {
         long seed = Long.getLong("seed", 1);
         try (ClusterProcesses cluster = ClusterProcesses.launch(Clusters.mixed(3));

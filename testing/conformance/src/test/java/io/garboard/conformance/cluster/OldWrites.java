@@ -29,7 +29,7 @@ final class OldWrites {
         }
         try (EtcdClient client = cluster.member(1).connect()) {
             int[] puts = {0};
-            Await.until(Duration.ofMinutes(2), cluster::logTails, () -> {
+            Await.eagerly(Duration.ofMinutes(2), cluster::logTails, () -> {
                 PutRequest filler = PutRequest.newBuilder()
                         .setKey(ByteString.copyFromUtf8("filler"))
                         .setValue(ByteString.copyFrom(new byte[puts[0]++ < 8 ? 1 << 20 : 1]))

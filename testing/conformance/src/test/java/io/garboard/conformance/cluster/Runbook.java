@@ -97,9 +97,8 @@ public final class Runbook {
     public Process start(Map<String, String> examples) throws IOException {
         String command = with(examples);
         next++;
-        String program = command.startsWith("garboard ")
-                ? String.join(" ", Tool.GARBOARD.command()) + command.substring("garboard".length())
-                : command;
+        String program =
+                command.startsWith("garboard ") ? garboard() + command.substring("garboard".length()) : command;
         return shell("exec " + program).inheritIO().start();
     }
 
@@ -112,8 +111,7 @@ public final class Runbook {
     private Result attempt(Map<String, String> variables, Map<String, String> examples)
             throws IOException, InterruptedException {
         String command = with(examples);
-        ProcessBuilder builder =
-                shell("garboard() { " + String.join(" ", Tool.GARBOARD.command()) + " \"$@\"; }; " + command);
+        ProcessBuilder builder = shell("garboard() { " + garboard() + " \"$@\"; }; " + command);
         builder.environment().putAll(variables);
         Process process = builder.redirectErrorStream(true).start();
         String out = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
@@ -146,5 +144,9 @@ public final class Runbook {
                         Binaries.etcdctl().resolveSibling("").toString(),
                         (path, etcdctl) -> etcdctl + ":" + path);
         return builder;
+    }
+
+    private static String garboard() {
+        return "'" + String.join("' '", Tool.GARBOARD.command()) + "'";
     }
 }

@@ -23,7 +23,6 @@ class SelfManagedTest extends SelfManagedMembers {
     private static final String SECRET = "/registry/secrets/a/";
 
     @Test
-    @Tag("slow")
     void aClusterReplacesItsMembersAndRestoresItself() throws Exception {
         usePeerTls();
         EncryptionFiles encryption = new EncryptionFiles(directory);
@@ -55,7 +54,7 @@ class SelfManagedTest extends SelfManagedMembers {
         Directories.delete(wal(second));
         start(second);
         Path setAside = second.dataDirectory().resolve("member/set-aside");
-        Await.until(
+        Await.eagerly(
                 PATIENCE,
                 this::logs,
                 () -> Files.exists(setAside) || second.log().split("ready to serve client", -1).length > 2);

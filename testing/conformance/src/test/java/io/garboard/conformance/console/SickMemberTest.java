@@ -37,7 +37,6 @@ final class SickMemberTest {
 
     @Test
     @SuppressWarnings("try") // the disk is slow while the resource is open
-    @Tag("slow")
     void theFaultIsAvoidedAndNamed(@TempDir Path directory) throws Exception {
         assumeThat(Browser.isInstalled() && Binaries.isInstalled("prometheus") && SlowDisk.isAvailable())
                 .as("root, with chromium, prometheus and strace on the PATH")
@@ -80,7 +79,7 @@ final class SickMemberTest {
 
     private static void writeUntil(ClusterProcesses cluster, ServerProcess through, BooleanSupplier done) {
         try (EtcdClient client = through.connect()) {
-            Await.until(Duration.ofMinutes(3), cluster::logTails, () -> {
+            Await.eagerly(Duration.ofMinutes(3), cluster::logTails, () -> {
                 Insist.on(() -> client.kv().put(PUT));
                 return done.getAsBoolean();
             });

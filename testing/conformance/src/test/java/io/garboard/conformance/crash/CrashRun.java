@@ -86,7 +86,7 @@ final class CrashRun implements AutoCloseable {
             threads.forEach(Thread::start);
             // A worker ends with its first write in doubt, and a slow machine may leave one in doubt before the server
             // dies.
-            Await.until(
+            Await.eagerly(
                     TIMEOUT,
                     () -> "only " + ledger.acknowledgedCount() + " of " + acknowledged + " writes, "
                             + failures(workers),

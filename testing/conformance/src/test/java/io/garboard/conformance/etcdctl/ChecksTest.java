@@ -23,7 +23,6 @@ class ChecksTest {
     private Path directory;
 
     @Test
-    @Tag("slow")
     void throughputAndLatency() throws Exception {
         // Throughput and latency are the machine's affair as much as the server's. What is judged is that the check
         // comes

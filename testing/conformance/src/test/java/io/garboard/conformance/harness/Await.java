@@ -11,18 +11,33 @@ import java.util.function.Supplier;
  * yet.
  */
 public final class Await {
-    private static final long PAUSE_NANOS = Duration.ofMillis(5).toNanos();
+    private static final long PAUSE_NANOS_MIN = Duration.ofMillis(5).toNanos();
+    private static final long PAUSE_NANOS_MAX = Duration.ofMillis(500).toNanos();
 
     private Await() {}
 
-    /** Returns once the condition holds; an AssertionError with the description ends the wait at the deadline. */
+    /**
+     * Returns once the condition holds; an AssertionError with the description ends the wait at the deadline. It pauses for a
+     * twentieth of the time waited so far, since each poll takes CPU from the server that is awaited.
+     */
     public static void until(Duration timeout, Supplier<String> description, Callable<Boolean> condition) {
-        long deadlineNanos = System.nanoTime() + timeout.toNanos();
+        poll(timeout, PAUSE_NANOS_MAX, description, condition);
+    }
+
+    /** The same without backoff: for a state that passes quickly, or a condition that also generates the load. */
+    public static void eagerly(Duration timeout, Supplier<String> description, Callable<Boolean> condition) {
+        poll(timeout, PAUSE_NANOS_MIN, description, condition);
+    }
+
+    private static void poll(
+            Duration timeout, long pauseNanosMax, Supplier<String> description, Callable<Boolean> condition) {
+        long startNanos = System.nanoTime();
         while (!holds(condition)) {
-            if (System.nanoTime() > deadlineNanos) {
+            long waitedNanos = System.nanoTime() - startNanos;
+            if (waitedNanos > timeout.toNanos()) {
                 throw new AssertionError("not within " + timeout + ": " + description.get());
             }
-            LockSupport.parkNanos(PAUSE_NANOS);
+            LockSupport.parkNanos(Math.max(PAUSE_NANOS_MIN, Math.min(waitedNanos / 20, pauseNanosMax)));
         }
     }
 

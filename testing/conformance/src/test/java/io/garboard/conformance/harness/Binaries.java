@@ -34,6 +34,11 @@ public final class Binaries {
         return jar;
     }
 
+    /** A package's {@code bin/garboard}, from {@code -Dlauncher}. It then starts every server and command of this build. */
+    public static Optional<Path> launcher() {
+        return Optional.ofNullable(System.getProperty("launcher")).map(Path::of);
+    }
+
     public static Path java() {
         return Path.of(System.getProperty("java.home"), "bin", "java");
     }

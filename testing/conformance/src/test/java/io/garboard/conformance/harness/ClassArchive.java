@@ -57,7 +57,7 @@ final class ClassArchive {
         Path made = archive.resolveSibling(archive.getFileName() + ".new");
         Path rehearsal = Files.createTempDirectory("rehearsal-");
         List<String> command = new ArrayList<>(List.of(Binaries.java().toString(), "-XX:ArchiveClassesAtExit=" + made));
-        command.addAll(ServerKind.jvmOptions());
+        command.addAll(GarboardCommand.jarOptions());
         command.addAll(List.of("-jar", Binaries.garboardJar().toString(), "rehearse", rehearsal.toString()));
         Process process = new ProcessBuilder(command)
                 .redirectErrorStream(true)

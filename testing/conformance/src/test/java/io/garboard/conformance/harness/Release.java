@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
-/** The released commits. Each is built from git history when a test first needs it. */
+/** The released commits. Each is built from git history when a test first needs it, and cached. */
 public enum Release {
     FIRST("5af25c68"),
     SECOND("682fa369"),
@@ -31,7 +31,7 @@ public enum Release {
                 .start();
         String output = new String(build.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertThat(build.waitFor()).as(output).isZero();
-        return Binaries.repositoryRoot().resolve(".ci/target/releases").resolve(commit);
+        return Path.of(output.lines().reduce((earlier, later) -> later).orElseThrow());
     }
 
     public Path serverJar() throws IOException, InterruptedException {

@@ -14,9 +14,6 @@ public enum ServerKind {
     GARBOARD_SQLITE,
     PROXY;
 
-    /** Servers are started by the hundred and live for seconds: to compile for speed would cost more than it gives. */
-    private static final String QUICK_TO_START = "-XX:+UseSerialGC -XX:TieredStopAtLevel=1";
-
     /**
      * The servers to hold against etcd: {@code -Dsut=etcd,garboard_lmdb}; Garboard on both engines by default, or on that of
      * {@code -Dengine=lmdb}, which leaves clusters with members on different engines as they are.
@@ -58,24 +55,12 @@ public enum ServerKind {
         if (release != null && !release.toString().endsWith(".jar")) {
             return List.of(release.toString(), "server", "--backend", backend());
         }
-        List<String> command = new ArrayList<>(List.of(Binaries.java().toString()));
-        command.addAll(limits.jvmOptions());
-        command.addAll(jvmOptions());
-        command.addAll(release == null ? ClassArchive.options() : List.of());
-        command.addAll(List.of("-jar", (release == null ? Binaries.garboardJar() : release).toString()));
+        List<String> command = new ArrayList<>(
+                release == null
+                        ? GarboardCommand.withLimits(limits)
+                        : GarboardCommand.ofJar(release, limits.jvmOptions()));
         command.addAll(this == PROXY ? List.of("proxy") : List.of("server", "--backend", backend()));
         return command;
-    }
-
-    /** Options of the servers' JVMs, limits apart. */
-    static List<String> jvmOptions() {
-        List<String> options = new ArrayList<>(
-                List.of(System.getProperty("garboard.jvm", QUICK_TO_START).split(" ")));
-        if (Runtime.version().feature() >= 24) {
-            options.add("--enable-native-access=ALL-UNNAMED");
-            options.add("--sun-misc-unsafe-memory-access=allow");
-        }
-        return options;
     }
 
     private String backend() {

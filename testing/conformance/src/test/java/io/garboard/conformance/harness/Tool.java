@@ -25,11 +25,7 @@ public enum Tool {
         if (this == ETCDUTL) {
             return List.of(Binaries.etcdutl().toString());
         }
-        List<String> command = new ArrayList<>(List.of(Binaries.java().toString()));
-        command.addAll(ServerKind.jvmOptions());
-        command.addAll(ClassArchive.options());
-        command.addAll(List.of("-jar", Binaries.garboardJar().toString()));
-        return command;
+        return GarboardCommand.withOptions(List.of());
     }
 
     /** Runs it, whatever comes of it. */

@@ -60,7 +60,6 @@ class LocksInAClusterTest {
     }
 
     @Test
-    @Tag("slow")
     void aLockHasOneOwnerWhoeverLeadsTheCluster() throws Exception {
         play((cluster, endpoints) -> {
             AtomicInteger inside = new AtomicInteger();

@@ -36,7 +36,6 @@ class ControlPlaneRestoreTest {
     private Path directory;
 
     @Test
-    @Tag("slow")
     void kubectlReadsAllSecrets() throws Exception {
         assumeThat(ControlPlane.isInstalled() && Binaries.isInstalled("kubectl") && Binaries.isInstalled("minio"))
                 .as("a control plane, kubectl and minio on the PATH")

@@ -46,7 +46,6 @@ class RunawayControllerTest {
     private int writes;
 
     @Test
-    @Tag("slow")
     void theClusterWorksOnAndRecoversByItself() throws Exception {
         assumeThat(ControlPlane.isInstalled()).as("a control plane on the PATH").isTrue();
         Certificates certificates = new Certificates(directory);
@@ -95,7 +94,7 @@ class RunawayControllerTest {
     }
 
     private void untilRefused(Callable<HttpResponse<String>> write) {
-        Await.until(PATIENCE, store::logTail, () -> write.call().body().contains(NO_SPACE));
+        Await.eagerly(PATIENCE, store::logTail, () -> write.call().body().contains(NO_SPACE));
     }
 
     private void assertClusterWorks(String name) throws Exception {

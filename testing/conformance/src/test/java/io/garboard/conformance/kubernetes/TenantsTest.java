@@ -98,7 +98,7 @@ class TenantsTest {
         String objects = NAMESPACES + "/" + namespace + "/" + resource;
         own.create(NAMESPACES, "{\"metadata\":{\"name\":\"" + namespace + "\"}}");
         own.create(objects, object.get());
-        Await.until(PATIENCE, store::logTail, () -> IntStream.range(0, 100)
+        Await.eagerly(PATIENCE, store::logTail, () -> IntStream.range(0, 100)
                 .parallel()
                 .anyMatch(i -> isRefused(own, objects, object.get())));
 

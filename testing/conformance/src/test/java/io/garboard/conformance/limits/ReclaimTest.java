@@ -163,7 +163,7 @@ class ReclaimTest {
             for (String step : List.of("re-encryption finished", "purged replaced values")) {
                 server.kill();
                 server.startWithoutWaiting(encryption.flag());
-                Await.until(PATIENCE, server::logTail, () -> server.log().contains(step));
+                Await.eagerly(PATIENCE, server::logTail, () -> server.log().contains(step));
             }
             server.awaitReady();
             assertThat(new Etcdctl(server.endpoint())

@@ -28,8 +28,10 @@ final class BusyClients implements AutoCloseable {
 
     private static final int CLIENTS = 4;
     private static final int KEYS = 300;
-    /** A machine that is busy with nothing but writes has no time to follow them. */
+    /** Each client slows down by this much after every {@link #WRITES_PER_STEP}, so a migration catches up on any machine. */
     private static final long PAUSE_NANOS = 6_000_000;
+
+    private static final int WRITES_PER_STEP = 100;
 
     private final List<EtcdClient> connections = new ArrayList<>();
     private final List<Thread> threads = new ArrayList<>();
@@ -55,7 +57,7 @@ final class BusyClients implements AutoCloseable {
         try {
             for (int i = 0; !stopped; i++) {
                 next(client, random, i);
-                LockSupport.parkNanos(PAUSE_NANOS);
+                LockSupport.parkNanos(PAUSE_NANOS * (1 + i / WRITES_PER_STEP));
             }
         } catch (StatusRuntimeException e) {
             // There are two alarms, one after the other.

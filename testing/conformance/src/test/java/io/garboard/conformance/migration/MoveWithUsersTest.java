@@ -56,7 +56,6 @@ class MoveWithUsersTest {
     }
 
     @Test
-    @Tag("slow")
     void proxiesHaveAUserOfTheirOwn() throws Exception {
         EncryptionFiles files = new EncryptionFiles(directory);
         files.configure(List.of("/registry/secrets/"));

@@ -45,7 +45,6 @@ class TakeoverTest {
 
     /** {@code -Dkeys=N} for more that have to be compared while writes wait. */
     @Test
-    @Tag("slow")
     void proxiesGoOverAndBackByThemselves() throws Exception {
         try (ServerProcess etcd = ServerProcess.launch(ServerKind.ETCD);
                 ServerProcess here = Copies.prepare(ServerKind.firstUnderTest());

@@ -40,12 +40,12 @@ class LimitsUpgradeTest {
         try (ClusterProcesses cluster =
                 ClusterProcesses.launch(kinds, member -> member.release(jar), "--quota-backend-bytes=" + (2 << 20))) {
             // Without an agreed format, puts are refused and no alarm is raised.
-            Await.until(
+            Await.eagerly(
                     PATIENCE,
                     cluster::logTails,
                     () -> isRefused(cluster.member(1))
                             && cluster.etcdctl().insist("alarm", "list").out().contains("NOSPACE"));
-            Await.until(PATIENCE, cluster::logTails, () -> isRefused(cluster.member(1)));
+            Await.eagerly(PATIENCE, cluster::logTails, () -> isRefused(cluster.member(1)));
 
             upgrade(cluster.member(2));
             for (int round = 0; round < 3; round++) {
@@ -64,7 +64,7 @@ class LimitsUpgradeTest {
                     .insist("put", "/registry/configmaps/shop/a", "v")
                     .err()
                     .contains(NO_SPACE));
-            Await.until(PATIENCE, cluster::logTails, () -> isRefused(cluster.member(1)));
+            Await.eagerly(PATIENCE, cluster::logTails, () -> isRefused(cluster.member(1)));
             assertThat(cluster.etcdctl()
                             .insist("put", "/registry/configmaps/shop/b", "v")
                             .out())

@@ -43,7 +43,6 @@ class BackendSwapTest {
     }
 
     @Test
-    @Tag("slow")
     void anEncryptedMemberOfAClusterKeepsEverything() throws Exception {
         EncryptionFiles keys = new EncryptionFiles(directory);
         keys.configure(List.of("secrets/"));
@@ -97,7 +96,7 @@ class BackendSwapTest {
             assertThat(copy).doesNotExist();
 
             member.startWithoutWaiting();
-            Await.until(
+            Await.eagerly(
                     Duration.ofMinutes(3),
                     member::logTail,
                     () -> Files.exists(copy) || member.log().contains("converted the backend"));
