@@ -138,4 +138,15 @@ class LessorTest {
         assertThat(List.of(counters.granted(), counters.renewed(), counters.expired(), counters.revoked()))
                 .containsExactly(1L, 1L, 1L, 1L);
     }
+
+    @Test
+    void a_renewal_gives_the_whole_time_to_live_again() {
+        lessor.promote(Duration.ZERO);
+        lessor.grant(1, 5, rows);
+        now.set(4 * SECOND);
+        lessor.renew(1, renewal -> assertThat(renewal.status()).isEqualTo(Status.RENEWED));
+
+        assertThat(expiredUntil(8)).isZero();
+        assertThat(expiredUntil(9)).isEqualTo(1);
+    }
 }

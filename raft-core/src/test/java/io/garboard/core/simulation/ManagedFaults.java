@@ -78,7 +78,7 @@ final class ManagedFaults {
             case 11 -> loseEverything();
             case 12, 13 -> resize(1 + 2 * random.nextInt(3));
             case 14 -> restore();
-            case 15 -> failAllDisks();
+            case 15 -> failAllDisks(random.nextBoolean(), random.nextLong(30 * SECOND));
             case 16 -> rot(List.of(machine));
             case 17 -> rot(simulation.machines);
             case 18 -> continueByMistake(machine);
@@ -132,17 +132,16 @@ final class ManagedFaults {
     }
 
     /** Shared storage fails for a while, through several restarts. No byte changes. */
-    private void failAllDisks() {
+    void failAllDisks(boolean onlyFsyncs, long nanos) {
         simulation.trace.add(0, "FAULT", "all disks fail");
         simulation.count("storage outages");
-        boolean onlyFsyncs = random.nextBoolean();
         for (boolean on : new boolean[] {true, false}) {
             for (ManagedMachine machine : simulation.machines) {
                 machine.disk.setFailing(on && !onlyFsyncs);
                 machine.disk.setForcesFailing(on && onlyFsyncs);
                 machine.site.setFsyncsFailing(on && onlyFsyncs);
             }
-            simulation.runFor(on ? random.nextLong(30 * SECOND) : 0);
+            simulation.runFor(on ? nanos : 0);
         }
         simulation.lastCopies.check();
     }

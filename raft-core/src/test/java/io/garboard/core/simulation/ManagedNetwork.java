@@ -29,7 +29,7 @@ final class ManagedNetwork implements PeerNetwork {
     private final ManagedSimulation simulation;
     private final ManagedLife life;
     private List<PeerAddress> addresses = List.of();
-    private PeerHandler handler;
+    PeerHandler handler;
     private long startedNanos;
 
     ManagedNetwork(ManagedSimulation simulation, ManagedLife life) {

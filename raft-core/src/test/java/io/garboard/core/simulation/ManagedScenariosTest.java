@@ -2,6 +2,8 @@ package io.garboard.core.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.garboard.core.datadir.KeptCopy;
+import io.garboard.core.peer.PeerHandler;
 import io.garboard.core.selfmanaged.ClusterGoal;
 import java.util.List;
 import java.util.stream.LongStream;
@@ -10,7 +12,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Sequences of faults and settings that the random simulation does not reach. */
+/** Sequences of faults and settings that the random simulation reaches rarely or never. */
 class ManagedScenariosTest {
 
     private static final long SECOND = 1_000_000_000L;
@@ -91,5 +93,112 @@ class ManagedScenariosTest {
             simulation.store.unreadableFor = List.of();
         });
         assertThat(simulation.counts).containsEntry("restores by setting", 1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void ioErrorsOnAllDisksQuarantineNothing(boolean onlyFsyncs) {
+        onThreeMembers(false, () -> {
+            simulation.faults.failAllDisks(onlyFsyncs, 30 * SECOND);
+            assertThat(members).allMatch(machine -> machine.copies().isEmpty());
+        });
+        assertThat(simulation.counts).doesNotContainKey("rebuilds");
+    }
+
+    @Test
+    void aQuarantinedEngineStaysUntilItIsRebuilt() {
+        onThreeMembers(false, () -> {
+            simulation.runFor(60 * SECOND);
+            ManagedMachine victim = members.get(0);
+            members.forEach(other -> simulation.cuts.add(ManagedSimulation.link(victim, other)));
+            simulation.died(victim, true, "has a corrupt row");
+            simulation.lastCopies.destroy(() -> victim.site.current().rotOldestWrite());
+            simulation.runFor(60 * SECOND);
+            assertThat(victim.copies()).anyMatch(KeptCopy::hasEngine);
+            simulation.cuts.clear();
+        });
+    }
+
+    @Test
+    void continueFromDoesNotActAgainAfterARestart() {
+        onThreeMembers(false, () -> {
+            for (ManagedMachine lost : members.subList(1, 3)) {
+                lost.off = true;
+                loseDisk(lost);
+            }
+            ClusterGoal.ContinueFrom setting = new ClusterGoal.ContinueFrom("a", members.get(0).name);
+            for (ManagedMachine machine : members) {
+                simulation.configure(machine, goal -> new ClusterGoal(goal.members(), true, true, null, setting));
+            }
+            // Killed before it leads, when it would record the setting in any case.
+            long deadline = simulation.schedule.nowNanos() + 60 * SECOND;
+            while (!simulation.counts.containsKey("continuations")) {
+                assertThat(simulation.schedule.step(deadline)).isTrue();
+            }
+            simulation.died(members.get(0), false, "is killed");
+            simulation.runFor(60 * SECOND);
+            for (ManagedMachine lost : members.subList(1, 3)) {
+                lost.off = false;
+                simulation.start(lost);
+            }
+        });
+        assertThat(simulation.counts).containsEntry("continuations", 1);
+    }
+
+    @Test
+    void aRestoreSettingDoesNotActAgainAfterAllDisksAreLost() {
+        onThreeMembers(false, () -> {
+            simulation.store.backUp(simulation.checks.current.id, simulation.checks.current.keys);
+            rollOut(new ClusterGoal.Restore("a", null, 0, ""), null);
+            assertWritesGoOn();
+            simulation.store.backUp(simulation.checks.current.id, simulation.checks.current.keys);
+            members.forEach(this::loseDisk);
+        });
+        assertThat(simulation.counts).containsEntry("restores by setting", 1).containsEntry("automatic restores", 1);
+    }
+
+    @Test
+    void noMemberStopsForAnImpossibleRestore() {
+        onThreeMembers(true, () -> {
+            simulation.store.backUp(simulation.checks.current.id, simulation.checks.current.keys);
+            List<ManagedLife> before =
+                    members.stream().map(machine -> machine.life).toList();
+            rollOut(new ClusterGoal.Restore("mistake-1", null, Long.MAX_VALUE, ""), null);
+            assertWritesGoOn();
+            assertThat(members).map(machine -> machine.life).isEqualTo(before);
+        });
+    }
+
+    @Test
+    void anEmptyMemberThatIsCalledBeginsNoClusterThoughItsFlagsNameNobodyElse() {
+        onThreeMembers(false, () -> {
+            ManagedMachine first = members.get(0);
+            ClusterGoal ofThree = first.goal;
+            first.goal = new ClusterGoal(simulation.members(1), true, true, null, null);
+            loseDisk(first);
+            // The first call comes late, but within the time for which a founder listens.
+            members.forEach(other -> simulation.cuts.add(ManagedSimulation.link(first, other)));
+            simulation.start(first);
+            simulation.runFor(2 * SECOND);
+            simulation.cuts.clear();
+            simulation.runFor(20 * SECOND);
+            simulation.configure(first, goal -> ofThree);
+        });
+        assertThat(simulation.counts).containsEntry("foundings", 1).doesNotContainKey("automatic restores");
+    }
+
+    /** The handshake refuses a peer that has run before and has no history. */
+    @Test
+    void theHandshakeKnowsWhichPeersHaveRun() {
+        onThreeMembers(false, () -> {
+            PeerHandler handler = members.get(0).life.network.handler;
+            assertThat(members).allMatch(machine -> handler.isStarted(machine.identity.memberId()));
+            assertThat(handler.isStarted(42)).isFalse();
+        });
+    }
+
+    private void loseDisk(ManagedMachine machine) {
+        simulation.died(machine, true, "loses its disk");
+        simulation.lastCopies.destroy(machine::wipe);
     }
 }

@@ -17,12 +17,12 @@ import javax.tools.ToolProvider;
  *
  * @param name the file's, without its ending
  * @param what what is wrong then
- * @param seed that has caught it last: tried first, and no more than a way to save time
+ * @param test that catches it, as {@link JUnitMain} takes it
  * @param file below the source folder
  * @param find what the source must hold exactly once
  * @param put what takes its place
  */
-record Mutation(String name, String what, long seed, String file, String find, String put) {
+record Mutation(String name, String what, String test, String file, String find, String put) {
 
     private static final String ENDING = ".mutation";
 
@@ -49,7 +49,7 @@ record Mutation(String name, String what, long seed, String file, String find, S
             return new Mutation(
                     name.substring(0, name.length() - ENDING.length()),
                     between(text, "what: ", "\n"),
-                    Long.parseLong(between(text, "\nseed: ", "\n")),
+                    between(text, "\ntest: ", "\n"),
                     between(text, "\nfile: ", "\n"),
                     between(text, "\nfind:\n", "\nput:\n").strip(),
                     text.substring(text.indexOf("\nput:\n") + 6).strip());

@@ -14,11 +14,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.platform.commons.annotation.Testable;
+import org.junit.platform.commons.support.AnnotationSupport;
 
-/** Shows that the simulation bites: every deliberate bug is caught. */
+/** Each deliberate bug fails the test that it names, and that test passes without the bug. */
 class MutationTest {
 
-    private static final int SEEDS_MAX = Integer.getInteger("mutation.seeds", 400);
     private static final String CLASS_PATH =
             System.getProperty("surefire.test.class.path", System.getProperty("java.class.path", ""));
 
@@ -33,53 +34,64 @@ class MutationTest {
             assertThat(mutation.matches())
                     .as("places in %s that mutation %s is for", mutation.file(), mutation.name())
                     .isEqualTo(1);
+            assertThat(JUnitMain.select(mutation.test()).getJavaMethod())
+                    .matches(method -> AnnotationSupport.isAnnotated(method, Testable.class), "is a test");
         }
     }
 
-    /** All of them, or one by {@code -Dmutation=NAME}. */
+    /** All of them, or those that match {@code -Dmutation=REGEX}. */
     @Tag("mutations")
     @TestFactory
-    Stream<DynamicTest> everyMutationIsCaught() {
-        String only = System.getProperty("mutation", "");
-        return Mutation.all().stream()
-                .filter(mutation -> only.isEmpty() || mutation.name().equals(only))
-                .map(mutation -> DynamicTest.dynamicTest(mutation.name(), () -> isCaught(mutation)));
+    Stream<DynamicTest> everyMutationIsCaught() throws IOException, InterruptedException {
+        String only = System.getProperty("mutation", ".*");
+        List<Mutation> mutations = Mutation.all().stream()
+                .filter(mutation -> mutation.name().matches(only))
+                .toList();
+        assertThat(mutations).as("mutations named %s", only).isNotEmpty();
+
+        run(
+                "the unmutated control",
+                CLASS_PATH,
+                mutations.stream().map(Mutation::test).distinct().toList(),
+                JUnitMain.PASSED);
+        return mutations.stream().map(mutation -> DynamicTest.dynamicTest(mutation.name(), () -> isCaught(mutation)));
     }
 
     private void isCaught(Mutation mutation) throws IOException, InterruptedException {
         Path folder = Files.createDirectories(directory.resolve(mutation.name()));
         mutation.compileInto(folder, CLASS_PATH);
-        Path output = folder.resolve("output");
+        String output =
+                run(mutation.name(), Mutation.inFront(folder, CLASS_PATH), List.of(mutation.test()), JUnitMain.FAILED);
+        System.out.printf("%s: %.160s%n", mutation, output.lines().findFirst().orElseThrow());
+    }
+
+    /** Returns the output from the first failure on. */
+    private String run(String what, String classPath, List<String> tests, int expectedStatus)
+            throws IOException, InterruptedException {
+        Path file = directory.resolve("output");
         ProcessBuilder builder = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-Xmx512m",
+                        "-ea",
+                        "-Xmx1g",
                         "-XX:TieredStopAtLevel=1",
                         "-XX:+UseSerialGC",
                         "-cp",
-                        Mutation.inFront(folder, CLASS_PATH),
-                        SimulationMain.class.getName(),
-                        "--until-caught",
-                        "--seed",
-                        String.valueOf(mutation.seed()),
-                        "--threads",
-                        "2",
-                        "--seeds",
-                        String.valueOf(SEEDS_MAX))
+                        classPath,
+                        JUnitMain.class.getName())
                 .redirectErrorStream(true)
-                .redirectOutput(output.toFile());
-        if (mutation.name().startsWith("managed-")) {
-            builder.command().add("--self-managed");
-        }
+                .redirectOutput(file.toFile());
+        builder.command().addAll(tests);
         Process child = builder.start();
         try {
-            assertThat(child.waitFor(5, TimeUnit.MINUTES))
-                    .as("%s ends", mutation)
-                    .isTrue();
+            assertThat(child.waitFor(10, TimeUnit.MINUTES)).as("%s ends", what).isTrue();
         } finally {
             child.destroyForcibly();
         }
-        String said = Files.readString(output, StandardCharsets.UTF_8);
-        assertThat(child.exitValue()).as("%s is not caught: %s", mutation, said).isEqualTo(SimulationMain.CAUGHT);
-        System.out.println(mutation.name() + ": " + said.lines().findFirst().orElse(""));
+        String output = new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
+        output = output.substring(Math.max(0, output.indexOf(JUnitMain.FAILURE)));
+        assertThat(child.exitValue())
+                .as("%s, with %s: %.6000s", what, tests, output)
+                .isEqualTo(expectedStatus);
+        return output;
     }
 }

@@ -353,4 +353,23 @@ class BufferedStorageTest {
         reclaimer.join();
         storage.close();
     }
+
+    @Test
+    void rows_and_position_go_down_in_one_commit_once_the_wal_has_them() throws Exception {
+        SteppedThreads threads = new SteppedThreads();
+        BufferedStorage storage = openStepped(threads);
+        int commits = engine.commits();
+        storage.walDurable(9);
+        storage.put(Tables.LEASE, text("a"), text("1"));
+        storage.applied(10, 2);
+        var flushed = storage.flush();
+        threads.runAll();
+        assertThat(engine.commits()).isEqualTo(commits);
+
+        storage.walDurable(10);
+        threads.advanceTo(threads.nextDueNanos());
+        threads.runAll();
+        assertThat(flushed.isDone()).isTrue();
+        assertThat(engine.commits()).isEqualTo(commits + 1);
+    }
 }
