@@ -30,7 +30,9 @@ public enum Tool {
 
     /** Runs it, whatever comes of it. */
     public Result run(String... arguments) throws IOException, InterruptedException {
-        List<String> command = new ArrayList<>(command());
+        // As the launcher runs commands in a small container. C2 would double the CPU of these short ones.
+        List<String> command = new ArrayList<>(
+                this == ETCDUTL ? command() : GarboardCommand.withOptions(List.of("-XX:TieredStopAtLevel=1")));
         command.addAll(List.of(arguments));
         Path out = Files.createTempFile("tool-", ".out");
         Path err = Files.createTempFile("tool-", ".err");

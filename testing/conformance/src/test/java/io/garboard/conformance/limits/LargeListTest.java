@@ -14,6 +14,7 @@ import io.garboard.etcd.rpc.KVGrpc;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.etcd.rpc.RangeResponse;
+import io.garboard.etcd.rpc.TxnRequest;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
@@ -36,6 +37,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class LargeListTest {
 
     private static final int ROWS = 2_100;
+    private static final int ROWS_PER_TXN = 5;
     private static final RangeRequest LIST = RangeRequest.newBuilder()
             .setKey(ByteString.copyFromUtf8("/s/"))
             .setRangeEnd(ByteString.copyFromUtf8("/s0"))
@@ -111,12 +113,12 @@ class LargeListTest {
     /** Returns the last revision. */
     private static long fill(EtcdClient client) {
         long revision = 0;
-        for (int row = 0; row < ROWS; row++) {
-            PutRequest put = PutRequest.newBuilder()
-                    .setKey(key(row))
-                    .setValue(value(row))
-                    .build();
-            revision = Insist.on(() -> client.kv().put(put)).getHeader().getRevision();
+        for (int first = 0; first < ROWS; first += ROWS_PER_TXN) {
+            TxnRequest.Builder txn = TxnRequest.newBuilder();
+            for (int row = first; row < first + ROWS_PER_TXN; row++) {
+                txn.addSuccessBuilder().getRequestPutBuilder().setKey(key(row)).setValue(value(row));
+            }
+            revision = Insist.on(() -> client.kv().txn(txn.build())).getHeader().getRevision();
         }
         return revision;
     }
@@ -158,7 +160,7 @@ class LargeListTest {
         assertThat(response.getKvsCount()).isEqualTo(limit == 0 ? ROWS : limit);
         assertThat(response.getCount()).isEqualTo(ROWS);
         assertThat(response.getMore()).isEqualTo(limit != 0);
-        assertThat(response.getHeader().getRevision()).isGreaterThan(ROWS);
+        assertThat(response.getHeader().getRevision()).isGreaterThan(ROWS / ROWS_PER_TXN);
         for (int row = 0; row < response.getKvsCount(); row++) {
             assertThat(response.getKvs(row).getKey().toStringUtf8()).isEqualTo(key(row).toStringUtf8());
             assertThat(response.getKvs(row).getValue().equals(value(row)))
