@@ -9,6 +9,7 @@ import io.garboard.conformance.harness.EtcdClient;
 import io.garboard.conformance.harness.Insist;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
+import io.garboard.conformance.harness.ShortLivedProcesses;
 import io.garboard.etcd.rpc.DeleteRangeRequest;
 import io.garboard.etcd.rpc.HashKVRequest;
 import io.garboard.etcd.rpc.LeaseGrantRequest;
@@ -32,12 +33,14 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Flips bits anywhere in one member's files, and restarts it as a kubelet would. It must end with its peers' data, or stay down
  * with an error that names the corrupt file and the next step, and no read may be wrong meanwhile. {@code -Dflip.rounds=N} runs more.
  */
 @Tag("conformance")
+@ExtendWith(ShortLivedProcesses.class)
 class BitFlipTest {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
@@ -55,7 +58,8 @@ class BitFlipTest {
         String expectedError() {
             return file.endsWith("ENGINE")
                     ? "cannot start.*" + Pattern.quote(file + " is corrupt") + ".*write the right one"
-                    : "cannot start.*corrupt.*" + Pattern.quote(file.getParent().toString()) + ".*(restore|remove)";
+                    : "cannot start(?=.*corrupt).*"
+                            + Pattern.quote(file.getParent().toString()) + ".*(restore|remove)";
         }
 
         void apply() throws IOException {

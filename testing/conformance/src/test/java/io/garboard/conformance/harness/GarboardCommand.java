@@ -25,6 +25,9 @@ public final class GarboardCommand {
             options.addAll(ClassArchive.options());
             return ofJar(Binaries.garboardJar(), options);
         }
+        if (ShortLivedProcesses.isActive()) {
+            options.add("-XX:TieredStopAtLevel=1");
+        }
         options.addAll(configured(""));
         String launcher = Binaries.launcher().orElseThrow().toString();
         return List.of("env", "GARBOARD_JAVA_OPTS=" + String.join(" ", options), launcher);

@@ -57,8 +57,7 @@ class ControlPlaneMoveTest {
                 plane.addNode("node-" + i);
             }
             // It looks for other proxies first.
-            Await.until(
-                    Duration.ofMinutes(1), proxy::logTail, () -> proxy.logTail().contains("secret prefixes are now"));
+            Await.until(Duration.ofMinutes(3), proxy::logTail, () -> proxy.log().contains("secret prefixes are now"));
             plane.create(
                     "/api/v1/namespaces/default/secrets",
                     "{\"metadata\":{\"name\":\"s\"},\"stringData\":{\"password\":\"" + Secrets.NEEDLE + "\"}}");

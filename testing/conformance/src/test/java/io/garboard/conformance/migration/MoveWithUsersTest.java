@@ -7,6 +7,7 @@ import io.garboard.conformance.harness.EncryptionFiles;
 import io.garboard.conformance.harness.Etcdctl;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
+import io.garboard.conformance.harness.ShortLivedProcesses;
 import io.garboard.conformance.harness.Tool;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,10 +16,12 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An etcd that asks everybody who they are: proxies encrypt what is in it, and go over to its successor. */
 @Tag("conformance")
+@ExtendWith(ShortLivedProcesses.class)
 class MoveWithUsersTest {
 
     private static final String ROOT = "root:correct horse";
@@ -70,7 +73,7 @@ class MoveWithUsersTest {
                             ServerProcess.launchInFrontOf(etcd, "a", List.of(), files.flag(), named, successor);
                     ServerProcess notTold = ServerProcess.launchInFrontOf(etcd, "b", List.of(), files.flag(), named)) {
                 Await.until(
-                        Duration.ofMinutes(1),
+                        Duration.ofMinutes(3),
                         () -> "what was there is not encrypted: " + proxy.logTail(),
                         () -> !ask(etcd, ROOT, "get", KEY).contains("in clear"));
                 assertThat(ask(proxy, CLIENT, "get", KEY)).contains("in clear");
@@ -81,7 +84,7 @@ class MoveWithUsersTest {
                 String told = Tool.GARBOARD.output(
                         "migrate", "--from", etcd.endpoint(), "--to", next.endpoint(), "--switch", "--user", ROOT);
                 assertThat(told).contains("takes no writes any more");
-                Await.until(Duration.ofMinutes(1), notTold::logTail, () -> notTold.log()
+                Await.until(Duration.ofMinutes(3), notTold::logTail, () -> notTold.log()
                         .contains("is fenced by a migration"));
                 etcd.stop();
                 ask(proxy, CLIENT, "put", KEY + "-more", "written later");

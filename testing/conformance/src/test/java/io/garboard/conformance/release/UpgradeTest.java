@@ -15,6 +15,7 @@ import io.garboard.conformance.harness.Insist;
 import io.garboard.conformance.harness.Release;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
+import io.garboard.conformance.harness.ShortLivedProcesses;
 import io.garboard.conformance.harness.Tool;
 import io.garboard.etcd.rpc.CompactionRequest;
 import io.garboard.etcd.rpc.DeleteRangeRequest;
@@ -35,6 +36,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -43,6 +45,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** What a released server stored opens whole, and a cluster of the latest release upgrades member by member. */
 @Tag("conformance")
+@ExtendWith(ShortLivedProcesses.class)
 class UpgradeTest {
     private static final Duration PATIENCE = Duration.ofMinutes(3);
     private static final ByteString ALL = ByteString.copyFrom(new byte[1]);
