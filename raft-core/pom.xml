@@ -64,7 +64,7 @@
   </dependencies>
 
   <properties>
-    <!-- Minutes of simulation: .ci/run runs them by name. -->
+    <!-- They take minutes: .ci/run runs them by name. -->
     <excluded.tests>mutations</excluded.tests>
   </properties>
 
