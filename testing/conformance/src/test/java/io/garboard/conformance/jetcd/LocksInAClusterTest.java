@@ -14,13 +14,17 @@ import io.garboard.conformance.harness.ClusterProcesses;
 import io.garboard.conformance.harness.Insist;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
+import io.grpc.Status;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionService;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorCompletionService;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -66,9 +70,11 @@ class LocksInAClusterTest {
             AtomicInteger turns = new AtomicInteger();
             ExecutorService workers = Executors.newFixedThreadPool(WORKERS);
             try {
+                // A worker that fails keeps the lock, so the first failure explains the others.
+                CompletionService<Void> ended = new ExecutorCompletionService<>(workers);
                 List<Future<?>> ends = new ArrayList<>();
                 for (int i = 0; i < WORKERS; i++) {
-                    ends.add(workers.submit(() -> {
+                    ends.add(ended.submit(() -> {
                         work(endpoints, inside, turns);
                         return null;
                     }));
@@ -77,8 +83,8 @@ class LocksInAClusterTest {
                     LockSupport.parkNanos(1_000_000);
                 }
                 cluster.leader().kill();
-                for (Future<?> end : ends) {
-                    end.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+                for (int i = 0; i < WORKERS; i++) {
+                    ended.take().get();
                 }
             } finally {
                 workers.shutdownNow();
@@ -179,17 +185,24 @@ class LocksInAClusterTest {
             try {
                 return call.call().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
             } catch (ExecutionException e) {
-                boolean isCutOff = e.getCause() instanceof EtcdException failure
-                        && failure.getErrorCode() == ErrorCode.UNAVAILABLE;
-                boolean passes = isCutOff || Insist.isPassing(String.valueOf(e.getMessage()));
+                boolean passes = isCutOff(e) || Insist.isPassing(String.valueOf(e.getMessage()));
                 if (!passes || System.nanoTime() > deadlineNanos) {
                     throw new IllegalStateException(e);
                 }
+                System.out.println("retrying after " + e.getCause());
                 LockSupport.parkNanos(20_000_000);
             } catch (Exception e) {
                 throw new IllegalStateException(e);
             }
         }
+    }
+
+    /** jetcd converts only some calls' errors, and grpc-java reports a connection that closes under a write as UNKNOWN. */
+    private static boolean isCutOff(ExecutionException e) {
+        Status status = Status.fromThrowable(e);
+        return status.getCode() == Status.Code.UNAVAILABLE
+                || status.getCause() instanceof IOException
+                || (e.getCause() instanceof EtcdException failure && failure.getErrorCode() == ErrorCode.UNAVAILABLE);
     }
 
     private static ByteSequence bytes(String text) {
