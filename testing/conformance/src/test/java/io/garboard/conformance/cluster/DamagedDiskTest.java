@@ -84,6 +84,7 @@ class DamagedDiskTest {
 
     /** Some damage has the engine's own code end the process, which is started again then, as every control plane does. */
     @Test
+    @Tag("slow")
     void aMemberWithDamageEverywhereHeals(@TempDir Path directory) throws Exception {
         try (ClusterProcesses cluster = ClusterProcesses.launch(Clusters.mixed(3));
                 Prometheus prometheus = Prometheus.watching(directory, cluster.members())) {

@@ -152,6 +152,7 @@ class LastCopyTest extends SelfManagedMembers {
     }
 
     @Test
+    @Tag("slow")
     void aClusterSurvivesALostEngineMarkerAndPeerUrlsThatNobodyReaches() throws Exception {
         usePeerTls();
         prepare(ServerKind.GARBOARD_LMDB, ServerKind.GARBOARD_SQLITE, ServerKind.GARBOARD_LMDB);

@@ -40,6 +40,7 @@ class ControlPlaneMoveTest {
     private EncryptionFiles files;
 
     @Test
+    @Tag("slow")
     void nothingIsListedAnewOnTheWayThereAndBack() throws Exception {
         assumeThat(ControlPlane.isInstalled()).as("a control plane on the PATH").isTrue();
         certificates = new Certificates(directory);

@@ -57,6 +57,7 @@ class MigrationTest {
     private final SplittableRandom random = new SplittableRandom(Long.getLong("seed", 1));
 
     @Test
+    @Tag("slow")
     void fromAnEtcdToGarboardAndIntoAnEtcdAgain() throws Exception {
         try (ServerProcess first = ServerProcess.launch(ServerKind.ETCD);
                 ServerProcess here = Copies.prepare(ServerKind.firstUnderTest());
