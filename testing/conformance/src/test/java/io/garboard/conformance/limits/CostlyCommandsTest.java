@@ -90,7 +90,7 @@ class CostlyCommandsTest {
                             .setAlarmValue(7)
                             .build());
             copy(client);
-            assertThat(Insist.on(() -> get(other, "nested")).getCount()).isEqualTo(1);
+            assertThat(get(other, "nested").getCount()).isEqualTo(1);
         }
     }
 
@@ -103,8 +103,7 @@ class CostlyCommandsTest {
 
     private static void fill(EtcdClient client, int values) {
         for (int i = 0; i < values; i++) {
-            PutRequest request = put("big" + i).setValue(VALUE).build();
-            Insist.on(() -> client.kv().put(request));
+            client.kv().put(put("big" + i).setValue(VALUE).build());
         }
     }
 
@@ -118,9 +117,8 @@ class CostlyCommandsTest {
             try {
                 var unused = put.get();
             } catch (ExecutionException e) {
-                // A slow disk cannot take a gigabyte within a request's timeout.
-                assertThat(Status.fromThrowable(e).getDescription())
-                        .matches("etcdserver: (too many requests|mvcc: database space exceeded|request timed out.*)");
+                assertThat(Insist.unlessTimedOut(Status.fromThrowable(e)).getDescription())
+                        .isIn("etcdserver: too many requests", "etcdserver: mvcc: database space exceeded");
             }
         }
     }
