@@ -1,6 +1,7 @@
 package io.garboard.console;
 
 import com.google.protobuf.ByteString;
+import io.garboard.core.error.EtcdError;
 import io.garboard.core.row.AnswerBuffer;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.RequestContext;
@@ -29,6 +30,9 @@ public final class FakeKv implements KvService {
     public final NavigableMap<ByteString, KeyValue> rows =
             new TreeMap<>(ByteString.unsignedLexicographicalComparator());
 
+    /** If set, reads into a buffer fail with it. */
+    public volatile @Nullable EtcdError failure;
+
     public void put(String key, int valueBytes, long version) {
         ByteString bytes = ByteString.copyFromUtf8(key);
         rows.put(
@@ -54,6 +58,10 @@ public final class FakeKv implements KvService {
             RangeRequest request,
             AnswerBuffer buffer,
             ResponseCallback<RangeResponse> callback) {
+        if (failure != null) {
+            callback.fail(failure);
+            return;
+        }
         // As a member does.
         buffer.clear();
         callback.succeed(answer(request, buffer));

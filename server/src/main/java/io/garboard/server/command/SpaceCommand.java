@@ -27,7 +27,6 @@ import picocli.CommandLine.Option;
 final class SpaceCommand implements Callable<Integer> {
 
     private static final long ASK_MILLIS = 500;
-    private static final long FRESH_MILLIS = 30_000;
 
     @Mixin
     private final MemberConnection member = new MemberConnection();
@@ -67,11 +66,6 @@ final class SpaceCommand implements Callable<Integer> {
         try (MemberClient client = member.open();
                 Progress progress = output.progress("to count")) {
             space = ask(client);
-            // The member answers with its last count, however old, and begins the next.
-            if (space.getAgeMillis() > FRESH_MILLIS && !estimate) {
-                TimeUnit.MILLISECONDS.sleep(ASK_MILLIS);
-                space = ask(client);
-            }
             while ((space.getEstimated() || space.getCountedPercent() > 0) && !estimate) {
                 progress.left(total(space) * (100 - space.getCountedPercent()) / 100);
                 TimeUnit.MILLISECONDS.sleep(ASK_MILLIS);

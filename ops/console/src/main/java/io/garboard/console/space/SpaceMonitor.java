@@ -57,8 +57,8 @@ public final class SpaceMonitor {
     private volatile @Nullable Counted latest;
     private volatile int countedPercent;
 
-    /** {@code finishedMillis}: 0 for an estimate, which is not fresh. */
-    private record Counted(SpaceResponse usage, long beganMillis, long finishedMillis) {}
+    /** {@code expiresMillis}: when a request starts the next count; 0 for an estimate. */
+    private record Counted(SpaceResponse usage, long beganMillis, long expiresMillis) {}
 
     public SpaceMonitor(
             KeyReader keys,
@@ -92,20 +92,21 @@ public final class SpaceMonitor {
      * What is known, and sees to it that the next answer is fresh. Only the first one is waited for: an estimate, if there
      * is much to count.
      */
-    public CompletableFuture<SpaceResponse> ask() {
+    public synchronized CompletableFuture<SpaceResponse> ask() {
         Counted known = latest;
         if (known == null) {
             return CompletableFuture.supplyAsync(() -> withFigures(first()), thread);
         }
         if (isOld(known) && countedPercent == 0) {
-            thread.execute(this::refresh);
+            // Already in this response, so that the caller knows to ask again.
+            countedPercent = 1;
+            thread.execute(() -> refresh(known));
         }
         return CompletableFuture.completedFuture(withFigures(known));
     }
 
     private boolean isOld(Counted known) {
-        long tookMillis = known.finishedMillis - known.beganMillis;
-        return clock.millis() - known.finishedMillis > Math.max(FRESH_MILLIS, PAUSE * tookMillis);
+        return clock.millis() > known.expiresMillis;
     }
 
     private SpaceResponse withFigures(Counted known) {
@@ -132,8 +133,7 @@ public final class SpaceMonitor {
         }
         try {
             Counted first = metrics.value(MemberMetric.KEYS) > COUNTED_AT_ONCE ? estimate() : count(false);
-            latest = first;
-            countedPercent = 0;
+            publish(first);
             return first;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -143,20 +143,23 @@ public final class SpaceMonitor {
         }
     }
 
-    private void refresh() {
-        Counted known = latest;
-        if (known == null || !isOld(known)) {
-            return;
-        }
+    private void refresh(Counted known) {
+        Counted next = null;
         try {
-            latest = count(true);
+            next = count(true);
         } catch (IOException e) {
             LOG.warn("storage usage scan failed: {}", e.getMessage());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {
-            countedPercent = 0;
+            // After a failure, callers get the previous count instead of waiting for one attempt after another.
+            publish(next != null ? next : new Counted(known.usage, known.beganMillis, clock.millis() + FRESH_MILLIS));
         }
+    }
+
+    private synchronized void publish(Counted counted) {
+        latest = counted;
+        countedPercent = 0;
     }
 
     private Counted estimate() throws IOException, InterruptedException {
@@ -196,6 +199,7 @@ public final class SpaceMonitor {
                 .addAllLargest(count.largest())
                 .addAllMostWritten(count.mostWritten())
                 .build();
-        return new Counted(usage, began, clock.millis());
+        long now = clock.millis();
+        return new Counted(usage, began, now + Math.max(FRESH_MILLIS, PAUSE * (now - began)));
     }
 }
