@@ -103,6 +103,18 @@ class BoltSieveTest {
     }
 
     @Test
+    void aLengthThatWouldExhaustTheHeapIsRefusedBeforeItIsRead() throws IOException {
+        ByteBuffer file = ByteBuffer.wrap(database()).order(ByteOrder.LITTLE_ENDIAN);
+        file.putLong(Format.META_PAGES_AT, 600_000);
+        file.putLong(Format.META_CHECKSUM_AT, Format.checksum(file));
+        file.putInt(2 * BoltWriter.PAGE_BYTES + Format.OVERFLOW_AT, 500_000);
+
+        assertThatThrownBy(() -> sieve(file.array(), new Memory()))
+                .isInstanceOf(BoltFormatException.class)
+                .hasMessageContaining("page 2 has a corrupt header, or needs a larger heap");
+    }
+
+    @Test
     void corruptHeadersAndTruncationAreFormatErrors() throws IOException {
         byte[] database = database();
         SplittableRandom random = new SplittableRandom(1);

@@ -1,15 +1,21 @@
 package io.garboard.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.garboard.bolt.BoltSieve;
 import io.garboard.core.backup.KeyHistory;
 import io.garboard.spi.backup.BackupStore;
+import java.io.FilterInputStream;
+import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 
 class ChainScanTest {
@@ -31,7 +37,60 @@ class ChainScanTest {
         assertThat(found).contains(wanted).hasSizeLessThan(100);
     }
 
+    @Test
+    void temporaryFilesAreClosedWhenADownloadFailsAtItsEnd() throws Exception {
+        List<MemoryStorage> created = new CopyOnWriteArrayList<>();
+        ChainScan.Scratch scratch = () -> {
+            MemoryStorage storage = new MemoryStorage();
+            created.add(storage);
+            return storage;
+        };
+        try (BackupStore store =
+                new DirectoryStoreProvider().open(Map.of("path", "src/test/resources/format-2/encryption-on"))) {
+            RestorePlan span =
+                    ChainScan.spans(Catalog.read(store).heads().get(0)).get(0);
+
+            assertThatThrownBy(() -> ChainScan.read(
+                            new FailsOnClose(store), span, key -> true, scratch, (file, state, left) -> true))
+                    .hasMessageContaining("connection reset");
+        }
+
+        assertThat(created).isNotEmpty().allMatch(storage -> storage.closed);
+    }
+
+    private record FailsOnClose(BackupStore store) implements BackupStore {
+        @Override
+        public InputStream open(String name) throws IOException {
+            return new FilterInputStream(store.open(name)) {
+                @Override
+                public void close() throws IOException {
+                    super.close();
+                    throw new IOException("connection reset");
+                }
+            };
+        }
+
+        @Override
+        public List<StoredFile> list() throws IOException {
+            return store.list();
+        }
+
+        @Override
+        public NewFile create(String name) {
+            throw new AssertionError("a scan writes nothing");
+        }
+
+        @Override
+        public void delete(String name) {
+            throw new AssertionError("a scan deletes nothing");
+        }
+
+        @Override
+        public void close() {}
+    }
+
     private static final class MemoryStorage implements BoltSieve.Storage {
+        private volatile boolean closed;
         private ByteString bytes = ByteString.EMPTY;
 
         @Override
@@ -52,6 +111,8 @@ class ChainScanTest {
         }
 
         @Override
-        public void close() {}
+        public void close() {
+            closed = true;
+        }
     }
 }

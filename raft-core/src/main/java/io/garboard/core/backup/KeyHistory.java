@@ -1,6 +1,7 @@
 package io.garboard.core.backup;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
 import io.garboard.core.row.KeyValueRow;
 import io.garboard.core.row.Revision;
@@ -38,27 +39,28 @@ public final class KeyHistory {
     public static long scan(SavedState file, long after, Predicate<ByteString> wanted, Rows rows) throws IOException {
         long[] last = {0};
         file.database().read(Tables.KEY.name(), (revision, encoded) -> {
-            ByteString key;
+            KeyValue row;
             try {
                 last[0] = Revision.mainOf(revision);
                 // The row that bumps a restored revision is empty.
                 if (last[0] <= after || !encoded.hasRemaining()) {
                     return;
                 }
-                key = KeyValueRow.keyOf(UnsafeByteOperations.unsafeWrap(encoded));
-            } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
+                ByteString key = KeyValueRow.keyOf(UnsafeByteOperations.unsafeWrap(encoded));
+                if (!wanted.test(key)) {
+                    return;
+                }
+                row = Revision.isTombstone(revision)
+                        ? KeyValue.newBuilder()
+                                .setKey(ByteString.copyFrom(key.toByteArray()))
+                                .setModRevision(last[0])
+                                .build()
+                        : KeyValue.parseFrom(encoded);
+            } catch (InvalidProtocolBufferException | IllegalArgumentException | IndexOutOfBoundsException e) {
                 throw new IOException(
                         "the file has a corrupt row near revision " + last[0] + ": use another snapshot or backup", e);
             }
-            if (wanted.test(key)) {
-                rows.row(
-                        Revision.isTombstone(revision)
-                                ? KeyValue.newBuilder()
-                                        .setKey(ByteString.copyFrom(key.toByteArray()))
-                                        .setModRevision(last[0])
-                                        .build()
-                                : KeyValue.parseFrom(encoded));
-            }
+            rows.row(row);
         });
         return last[0];
     }
@@ -68,6 +70,9 @@ public final class KeyHistory {
         long oldest = 1;
         for (String name : List.of(Restore.SCHEDULED_COMPACTION, Restore.FINISHED_COMPACTION)) {
             byte[] row = file.meta(name);
+            if (row.length > 0 && row.length < Long.BYTES) {
+                throw new IOException("the file has a corrupt row " + name + ": use another snapshot or backup");
+            }
             oldest = Math.max(oldest, row.length == 0 ? 0 : Revision.mainOf(row));
         }
         return oldest;

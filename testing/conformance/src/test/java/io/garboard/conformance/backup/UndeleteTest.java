@@ -141,7 +141,11 @@ class UndeleteTest {
             etcdctl.insist("--user=root:r", "role", "grant-permission", "app", "--prefix", "readwrite", "/app/");
             String revision = "--to-revision=" + (last - 2);
             // A run that finishes before its kill shows nothing.
+            int attempts = 0;
             do {
+                assertThat(attempts++)
+                        .as("runs that finished before their kill")
+                        .isLessThan(30);
                 etcdctl.insist("--user=app:a", "del", "--prefix", "/app/");
                 int logged = server.log().length();
                 Process killed = start(flags, "undelete", "--yes", revision);
