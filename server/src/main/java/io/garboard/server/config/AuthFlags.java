@@ -1,5 +1,6 @@
 package io.garboard.server.config;
 
+import io.garboard.config.CommaLists;
 import io.garboard.core.auth.AuthConfig;
 import io.garboard.core.auth.SignedTokens;
 import io.garboard.proxy.auth.BcryptPasswords;
@@ -46,19 +47,25 @@ final class AuthFlags {
 
     /** Null for simple ones. */
     private static @Nullable SignedTokens tokens(String given, List<String> warnings) throws ConfigException {
-        if (given.equals("simple") || given.startsWith("simple,")) {
+        List<String> parts;
+        try {
+            parts = CommaLists.parse(given);
+        } catch (IllegalArgumentException e) {
+            throw new ConfigException("--auth-token: " + e.getMessage(), e);
+        }
+        String type = parts.isEmpty() ? "" : parts.get(0);
+        if (type.equals("simple")) {
             return null;
         }
-        String[] parts = given.split(",", -1);
-        if (!parts[0].equals("jwt")) {
+        if (!type.equals("jwt")) {
             throw new ConfigException(
                     "unknown --auth-token \"" + given + "\" (expected: simple, or jwt,sign-method=...,pub-key=...)");
         }
         Map<String, String> options = new LinkedHashMap<>();
-        for (int i = 1; i < parts.length; i++) {
-            int equals = parts[i].indexOf('=');
-            if (equals <= 0 || options.put(parts[i].substring(0, equals), parts[i].substring(equals + 1)) != null) {
-                throw new ConfigException("--auth-token: \"" + parts[i] + "\" is not one option=value, or given twice");
+        for (String part : parts.subList(1, parts.size())) {
+            int equals = part.indexOf('=');
+            if (equals <= 0 || options.put(part.substring(0, equals), part.substring(equals + 1)) != null) {
+                throw new ConfigException("--auth-token: \"" + part + "\" is not one option=value, or given twice");
             }
         }
         // As in etcd, an empty value is none.

@@ -22,12 +22,15 @@ import io.garboard.proxy.tls.AllowedNames;
 import io.garboard.proxy.tls.TlsConfig;
 import io.garboard.proxy.tls.TlsVersion;
 import io.garboard.spi.storage.StorageConfig;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -211,6 +214,8 @@ class ConfigLoaderTest {
                         + "|min version (TLS1.3) is greater than max version (TLS1.2)",
                 "--tls-min-version=TLS1.3 --cipher-suites=A"
                         + "|cipher suites cannot be configured when only TLS1.3 is enabled",
+                "--auth-token=[jwt,sign-method=HS256]|--auth-token: write the list without brackets",
+                "--auth-token=jwt,ttl=1m,ttl=2m|--auth-token: \"ttl=2m\" is not one option=value, or given twice",
                 "--feature-gates=Nope=true|unrecognized feature gate: Nope",
                 "--feature-gates=InitialCorruptChek=true"
                         + "|unrecognized feature gate: InitialCorruptChek (did you mean InitialCorruptCheck?)",
@@ -357,6 +362,17 @@ class ConfigLoaderTest {
             elapsed = elapsed.plus(compaction.interval());
         }
         return "all";
+    }
+
+    @Test
+    void tokenOptionsAreAnOrdinaryList(@TempDir Path directory) throws Exception {
+        Path key = Files.writeString(directory.resolve("key"), "k".repeat(32));
+        List<String> warnings = new ArrayList<>();
+        var parsed =
+                ConfigLoader.parse(List.of("--auth-token=jwt , sign-method=HS256,\n priv-key=" + key + ", "), Map.of());
+
+        assertThat(AuthFlags.read(parsed.values(), warnings).signedTokens()).isNotNull();
+        assertThat(warnings).isEmpty();
     }
 
     @Test
