@@ -81,8 +81,29 @@ public final class ConfigLoader {
             values = line.values().build();
         } else {
             values = ConfigFile.read(Path.of(file), warnings);
+            warnings.addAll(ignoredBesideFile(flags, environment));
         }
         return new Parsed(Request.SERVE, values, !file.isEmpty(), List.copyOf(warnings), line.shown());
+    }
+
+    /** Names only: a value may be secret. */
+    private static List<String> ignoredBesideFile(FlagValues flags, Map<String, String> environment) {
+        List<String> ignored = new ArrayList<>();
+        for (Flag flag : ServerFlags.all()) {
+            if (flag.name().equals("config-file") || flag.name().equals("version")) {
+                continue;
+            }
+            if (flags.isExplicit(flag.name())) {
+                ignored.add("--" + flag.name());
+            }
+            Environment.variablesOf(flag).stream()
+                    .filter(variable -> !environment.getOrDefault(variable, "").isEmpty())
+                    .forEach(ignored::add);
+        }
+        return ignored.isEmpty()
+                ? List.of()
+                : List.of("ignoring " + String.join(", ", ignored)
+                        + ": with a config file, all settings must be in that file");
     }
 
     /**

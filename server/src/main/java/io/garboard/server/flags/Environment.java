@@ -25,6 +25,13 @@ public final class Environment {
 
     private Environment() {}
 
+    /** The variables that set a flag. Where there are two, the deprecated {@code ETCD_} one sorts first, so it wins. */
+    public static List<String> variablesOf(Flag flag) {
+        return ServerFlags.OWN.contains(flag.name())
+                ? List.of(flag.variable(ETCD_PREFIX), flag.environmentVariable())
+                : List.of(flag.environmentVariable());
+    }
+
     /**
      * Sets every flag that {@code builder} does not have yet and a variable gives.
      *
@@ -33,11 +40,7 @@ public final class Environment {
     public static List<String> apply(Map<String, String> environment, FlagValues.Builder builder) throws FlagException {
         Map<String, Flag> byVariable = new HashMap<>();
         for (Flag flag : ServerFlags.all()) {
-            byVariable.put(flag.environmentVariable(), flag);
-            if (ServerFlags.OWN.contains(flag.name())) {
-                // Deprecated. It sorts first, so it wins.
-                byVariable.put(flag.variable(ETCD_PREFIX), flag);
-            }
+            variablesOf(flag).forEach(variable -> byVariable.put(variable, flag));
         }
         List<String> warnings = new ArrayList<>();
         for (Map.Entry<String, String> entry : new TreeMap<>(environment).entrySet()) {

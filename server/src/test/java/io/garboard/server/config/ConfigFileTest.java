@@ -129,6 +129,13 @@ class ConfigFileTest {
                 .isEqualTo(100);
         ConfigLoader.Parsed byVariable = ConfigLoader.parse(List.of(), Map.of("ETCD_CONFIG_FILE", file.toString()));
         assertThat(ConfigLoader.validate(byVariable).core().name()).isEqualTo("from-file");
+        assertThat(byVariable.warnings()).isEmpty();
+        assertThat(byFlag.warnings())
+                .singleElement()
+                .asString()
+                .contains(
+                        "--name", "--heartbeat-interval", "ETCD_NAME", "ETCD_ELECTION_TIMEOUT", "must be in that file")
+                .doesNotContain("from-flag", "from-variable", "--config-file");
     }
 
     @Test
