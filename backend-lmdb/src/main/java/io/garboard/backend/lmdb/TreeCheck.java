@@ -69,7 +69,7 @@ final class TreeCheck {
             checkLeaf(nodes, number, content, tables);
             return;
         }
-        unless(nodes.length > 1 || content == Content.FREE_PAGES, number, "leads to one page alone");
+        unless(nodes.length > 1 || content == Content.FREE_PAGES, number, "is a branch page with only one child");
         // The page's buffer is used again for those below it.
         for (long child : Arrays.stream(nodes).mapToLong(Node::child).toArray()) {
             walk(child, levels - 1, content, tables);
@@ -80,7 +80,7 @@ final class TreeCheck {
     private ByteBuffer readable(long number) throws IOException, DamagedException {
         unless(number < file.pages(), number, "is not in the file, which ends before it: it has been cut off");
         ByteBuffer page = file.page(number);
-        unless(page.getLong(0) == number, number, "says that it is another");
+        unless(page.getLong(0) == number, number, "has the wrong page number");
         return page;
     }
 
@@ -97,7 +97,7 @@ final class TreeCheck {
         for (Node node : nodes) {
             switch (node.flags()) {
                 case 0 -> {
-                    unless(content != Content.TABLES, number, "has an entry that is no table");
+                    unless(content != Content.TABLES, number, "has an entry that is not a table");
                     if (content == Content.FREE_PAGES) {
                         checkFreePages(node.page(), node.valueAt(), node.valueBytes(), number);
                     }
@@ -105,7 +105,7 @@ final class TreeCheck {
                 case Node.BIG_VALUE -> bigValues.add(node.bigValue());
                 case Node.SUBTREE -> {
                     boolean table = content == Content.TABLES && node.valueBytes() == TreeRecord.BYTES;
-                    unless(table, number, "has a table where none can be");
+                    unless(table, number, "has a misplaced or malformed table record");
                     tables.add(TreeRecord.at(node.page(), node.valueAt()));
                 }
                 default -> throw new DamagedException("page " + number + " has an entry of an unknown kind");
@@ -118,12 +118,12 @@ final class TreeCheck {
 
     /** A value that was shortened in the transaction that wrote it keeps all the pages it had. */
     private void checkBigValue(long number, long valueBytes, Content content) throws IOException, DamagedException {
-        unless(content != Content.TABLES, number, "is a table's, and cannot be");
+        unless(content != Content.TABLES, number, "is an overflow page, which the table directory cannot have");
         claim(number);
         ByteBuffer first = readable(number);
         long pages = Integer.toUnsignedLong(first.getInt(12));
         boolean large = PAGE_HEADER_BYTES + valueBytes <= pages * file.pageBytes() && valueBytes <= Integer.MAX_VALUE;
-        unless(large && first.getShort(10) == OVERFLOW, number, "does not begin a long value");
+        unless(large && first.getShort(10) == OVERFLOW, number, "is not the first overflow page of a value");
         unless(
                 number + pages <= file.pages(),
                 number,

@@ -197,7 +197,7 @@ record MembershipPolicy(
                     .count();
             if (staying.size() < status.getWantedCount() || working <= (voters().size() - 1) / 2) {
                 step = step == null
-                        ? new Idle(status.getName() + " leaves once the members that stay are working voters")
+                        ? new Idle(status.getName() + " will leave once all remaining members are connected voters")
                         : step;
             } else if (voter.id() == own.getMemberId()) {
                 step = new MoveLeader(staying.get(0).id());

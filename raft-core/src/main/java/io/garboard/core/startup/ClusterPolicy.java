@@ -89,8 +89,8 @@ record ClusterPolicy(ManagedStatus own, String finding, boolean mayRun, ClusterG
                 return new Waiting(
                         Reason.NO_ANSWER,
                         peers().silence(other)
-                                + ", and may have the cluster's data. Start it with --self-managed, or remove it"
-                                + " from every member's --initial-cluster");
+                                + ", and may have the cluster's data. Start it with --self-managed. Only if its disk is lost for good, remove it"
+                                + " from every member's --initial-cluster: the cluster then starts from the newest backup, or empty");
             }
         }
         List<ManagedStatus> damaged = peers().where(peer -> peer.getState() != State.EMPTY);
@@ -155,7 +155,7 @@ record ClusterPolicy(ManagedStatus own, String finding, boolean mayRun, ClusterG
                         new Waiting(
                                 Reason.BACKUP_STORE,
                                 "the backup store was written a moment ago (" + listing.detail()
-                                        + "), and is restored once that stops. If another cluster uses it, give this one a store of its own"),
+                                        + "). The restore begins when no new backup files appear. If another cluster uses it, give this one a store of its own"),
                         true);
             case SEVERAL ->
                 new Wait(

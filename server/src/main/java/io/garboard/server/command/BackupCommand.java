@@ -67,7 +67,8 @@ final class BackupCommand {
         @Option(
                 names = "--timeline",
                 paramLabel = "ID",
-                description = "Which lineage, if the store has several; garboard backup list prints their timelines.")
+                description =
+                        "Select a lineage by one of its timelines, which garboard backup list prints. Needed if the backup store has several.")
         private @Nullable String timeline;
 
         boolean isGiven() {

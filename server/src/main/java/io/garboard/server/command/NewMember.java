@@ -37,13 +37,16 @@ final class NewMember {
     @Option(names = "--wal-dir", paramLabel = "DIR", description = "The WAL directory, if not in the data directory.")
     private String walDir = "";
 
-    @Option(names = "--name", description = "The member's name. Default: default.")
+    @Option(names = "--name", paramLabel = "NAME", description = "The member's name. Default: default.")
     private String name = "";
 
     @Option(names = "--initial-cluster", paramLabel = "NAME=URL,…", description = "All members of the new cluster.")
     private String initialCluster = "";
 
-    @Option(names = "--initial-cluster-token", description = "The new cluster's token. Default: etcd-cluster.")
+    @Option(
+            names = "--initial-cluster-token",
+            paramLabel = "TOKEN",
+            description = "The new cluster's token. Default: etcd-cluster.")
     private String initialClusterToken = "";
 
     @Option(
@@ -52,7 +55,7 @@ final class NewMember {
             description = "The member's peer URLs. Default: http://localhost:2380.")
     private String initialAdvertisePeerUrls = "";
 
-    @Option(names = "--backend", description = "The storage backend, as for the server.")
+    @Option(names = "--backend", paramLabel = "NAME", description = "The storage backend, as for the server.")
     private String backend = "";
 
     @Option(names = "--backend-option", paramLabel = "KEY=VALUE", description = "An option of the storage backend.")

@@ -26,7 +26,10 @@ final class SnapshotCommand {
     private static final String FILE = "A snapshot of Garboard or etcd.";
 
     @Command(description = "Save a snapshot of a running member, in etcd's format.")
-    void save(@Mixin Output output, @Mixin MemberConnection member, @Parameters(paramLabel = "FILE") Path file)
+    void save(
+            @Mixin Output output,
+            @Mixin MemberConnection member,
+            @Parameters(paramLabel = "FILE", description = "The file to write.") Path file)
             throws IOException {
         try (MemberClient client = member.open();
                 Progress progress = output.progress("to save")) {
@@ -127,11 +130,15 @@ final class SnapshotCommand {
                     + " with the same snapshot.")
     void restore(
             @Mixin Output output,
-            @Parameters(paramLabel = "FILE", description = FILE) Path file,
+            @Parameters(
+                            paramLabel = "FILE",
+                            description = "A snapshot, or the data directory of a stopped member, of Garboard or etcd.")
+                    Path file,
             @Mixin NewMember member,
             @Option(
                             names = "--skip-hash-check",
-                            description = "Skip the integrity check, for a database copied from a data directory.")
+                            description =
+                                    "CAN LOSE WRITES: skip the integrity check, for a database copied from a data directory. For a data directory of Garboard, also ignore a missing or corrupt WAL.")
                     boolean skipHashCheck)
             throws IOException {
         long bump = member.bump(output)

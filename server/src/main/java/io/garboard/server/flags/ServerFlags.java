@@ -278,7 +278,7 @@ public final class ServerFlags {
         flag("snapshot-count", UINT, "10000", "Applied entries between Raft log compactions.");
         flag("snapshot-catchup-entries", UINT, "5000", "Entries kept in the log for slow followers.");
         flag("max-snapshots", UINT, "5", "Snapshot files to keep (deprecated in etcd).")
-                .hasNoEffect("there are no snapshot files: the storage engine holds the state");
+                .hasNoEffect("the backend holds the state, so there are no snapshot files");
         flag("max-wals", UINT, "5", "WAL files to keep.").hasNoEffect("WAL segments are removed automatically");
         flag("raft-read-timeout", DURATION, "5s", "Read timeout of peer connections.");
         flag("raft-write-timeout", DURATION, "5s", "Write timeout of peer connections.")
@@ -295,7 +295,7 @@ public final class ServerFlags {
                 "quota-reserve-percent",
                 UINT,
                 "25",
-                "Space above the quota, in percent of it, in which Kubernetes can still write, except for the resource that filled the store. With 0, every put is refused at the quota, as in etcd.");
+                "Space above the quota, in percent of it, in which Kubernetes can still write, except for the resource that filled the quota. With 0, every put is refused at the quota, as in etcd.");
         flag(
                 "kubernetes-prefix",
                 REPEATED,
@@ -305,7 +305,7 @@ public final class ServerFlags {
                 "prefix-quota",
                 REPEATED,
                 "",
-                "PREFIX=SIZE, such as /registry/events/=256MiB: refuses new keys there at that size; repeatable.");
+                "Limit the size of the current keys and values under a prefix, as in /registry/events/=256MiB; repeatable. Above it, new keys are refused, but Kubernetes resources that did not cause the growth can use the reserve.");
         flag(
                 "auto-defrag",
                 BOOL,
@@ -355,17 +355,17 @@ public final class ServerFlags {
                 "self-managed",
                 BOOL,
                 "false",
-                "Form, replace, resize and restore the cluster without an operator; --initial-cluster is then the wanted members at every start.");
+                "Form the cluster, replace lost members and follow changes to --initial-cluster automatically. If every member is empty, they restore the newest backup, or START EMPTY if there is none.");
         flag(
                 "cluster-file",
                 STRING,
                 "",
-                "A file with initial-cluster, restore and continue-from, followed while a self-managed member runs.");
+                "YAML file with initial-cluster, restore and continue-from. A self-managed member applies changes to it without a restart.");
         flag(
                 "leave-file",
                 STRING,
                 "",
-                "A file with initial-cluster. If it does not name this self-managed member, the member leaves its cluster when it is stopped, and no earlier.");
+                "YAML file with an initial-cluster list. A self-managed member that is not in the list removes itself from the cluster at its next graceful stop.");
         flag(
                 "restore-id",
                 STRING,
@@ -573,7 +573,7 @@ public final class ServerFlags {
                 "drop-damaged-rows",
                 BOOL,
                 "false",
-                "LOSES DATA: drop and log corrupt rows when this member is the only voter, or is forced to continue alone.");
+                "LOSES DATA: drop and log corrupt rows when this member is the only voter, or is forced to continue alone. Each affected key disappears, or returns to an older value.");
         flag(
                 "unsafe-no-fsync",
                 BOOL,

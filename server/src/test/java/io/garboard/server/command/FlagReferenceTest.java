@@ -87,6 +87,9 @@ class FlagReferenceTest {
             }
             page.append("\n");
             table(own);
+            for (String footer : spec.usageMessage().footer()) {
+                page.append("\n" + footer.replace("%n", "") + "\n");
+            }
         }
     }
 
@@ -97,6 +100,7 @@ class FlagReferenceTest {
                 .forEach(each -> rows.put(
                         each instanceof OptionSpec option
                                 ? option.longestName()
+                                        + (option.shortestName().length() == 2 ? ", " + option.shortestName() : "")
                                         + (option.typeInfo().isBoolean() ? "" : " " + option.paramLabel())
                                 : each.paramLabel(),
                         String.join(" ", each.description())));
