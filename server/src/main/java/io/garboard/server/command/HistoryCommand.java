@@ -149,7 +149,8 @@ final class HistoryCommand implements Callable<Integer> {
         void finish() {
             String none = count > 0
                     ? ""
-                    : "no " + (deleted ? "deletion" : "version") + " of " + selection.name() + " is known; ";
+                    : "no " + (deleted ? "deletion" : "version") + " of " + selection.name()
+                            + (selection.withContents() ? " or its objects" : "") + " is known; ";
             output.line(none + "this history starts at revision " + first
                     + (first > 1 ? ". --backup-config and --since reach further back" : ""));
         }

@@ -126,8 +126,8 @@ final class UndeleteCommand implements Callable<Integer> {
                     }
                 }
             }
-            PlanReport report =
-                    new PlanReport(output, selection, past, new Alternatives(selection, past, objects.byName()));
+            PlanReport report = new PlanReport(
+                    output, selection, past, Alternatives.find(cluster, selection, past, objects.byName()));
             new UndeleteRun(
                             client,
                             cluster,

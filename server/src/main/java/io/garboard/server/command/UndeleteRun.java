@@ -54,9 +54,13 @@ final class UndeleteRun {
                 || blocked(plan) > 0
                 || !report.alternatives().of(plan).isEmpty();
         if (mayRunAgain && isOnlyCopy()) {
+            // Saving overwrites, so the name must not be that of an earlier mistake's only copy.
+            String file = "undelete-" + past.revision() + ".db";
             output.warn(
                     "kube-apiserver compacts the history every five minutes, and without backups that removes the only copy. Before you"
-                            + " wait for anything, run garboard snapshot save undelete.db, and give later runs --snapshot undelete.db, with the members' --encryption-config if they have one");
+                            + " wait for anything, run garboard snapshot save " + file
+                            + ", and give later runs --snapshot " + file
+                            + ", with the members' --encryption-config if they have one");
         }
         if (!past.warning().isEmpty()) {
             output.warn(past.warning());
@@ -105,6 +109,11 @@ final class UndeleteRun {
         report.choices(plan);
         TargetEncryption.warning(client, selection.registry(), plan).ifPresent(output::warn);
         long writes = writes(plan);
+        if (writes > 0 && blocked(plan) > 0 && report.alternatives().byName()) {
+            output.warn(
+                    "the other keys are written without the blocked ones. A restored object's controller may then"
+                            + " create those anew, such as a Secret with a new password. If you can, resolve the reasons first");
+        }
         List<Step> done = plan;
         if (!options.dryRun() && writes > 0) {
             if (!options.yes()

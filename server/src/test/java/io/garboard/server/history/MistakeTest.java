@@ -1,6 +1,7 @@
 package io.garboard.server.history;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.garboard.server.encryption.MemberUnderTest;
 import io.garboard.undelete.cluster.LiveCluster;
@@ -85,12 +86,12 @@ class MistakeTest {
         Selection selection =
                 new Resources(Store.REGISTRY, cluster).select(name, "").includingContents();
         PastState past = Cascade.add(cluster, selection, Search.run(sources, selection, point, spool), spool);
+        alternatives = Alternatives.find(cluster, selection, past, true);
         plan = new PlanWriter(cluster, Store.REGISTRY, spool, past.revision(), () -> {})
                 .write(
                         new Planner(cluster, selection, past, spool, new Planner.Options(overwrite, Set.of()))
                                 .plan(done -> {}),
                         done -> {});
-        alternatives = new Alternatives(selection, past, true);
         return alternatives.of(plan).stream()
                 .map(choice -> choice.command().replace("garboard undelete ", ""))
                 .toList();
@@ -208,6 +209,39 @@ class MistakeTest {
         assertThat(undelete("deploy/shop/web", new Point.AtRevision(before), true))
                 .isEmpty();
         assertThat(store.all()).doesNotContainKey("replicasets/shop/old");
+    }
+
+    @Test
+    void whatIsStillMissingIsOfferedFirst() throws IOException {
+        for (String name : List.of("missing", "back", "wanted")) {
+            put("configmaps/shop/" + name);
+            store.delete("configmaps/shop/" + name);
+        }
+        put("configmaps/shop/back");
+
+        assertThat(undelete("configmaps/shop/wanted", LAST, false).get(0)).startsWith("configmaps/shop/missing ");
+        assertThat(alternatives.of(plan))
+                .extracting(Alternatives.Choice::reason)
+                .containsExactly("deleted earlier", "exists again; deleted earlier");
+
+        store.delete("namespaces/shop", "configmaps/shop/back", "configmaps/shop/wanted");
+        assertThat(undelete("ns/shop", LAST, false).get(0)).startsWith("configmaps/shop/missing ");
+        assertThat(alternatives.of(plan).get(1).reason()).startsWith("this plan restores another version");
+    }
+
+    @Test
+    void aDeletionThatIsNotFoundIsExplained() throws IOException {
+        put("configmaps/shop/a");
+        store.delete("configmaps/shop/a");
+        assertThatThrownBy(() -> undelete("ns/shop", LAST, false))
+                .hasMessageContaining("If only some of its objects were deleted")
+                .hasMessageNotContaining("compacted");
+
+        long compacted = put("configmaps/shop/b");
+        store.compact(compacted);
+        assertThatThrownBy(() -> undelete("configmaps/shop/a", LAST, false))
+                .hasMessageContainingAll(
+                        "after revision " + compacted, "Earlier revisions are compacted", "--snapshot");
     }
 
     @Test

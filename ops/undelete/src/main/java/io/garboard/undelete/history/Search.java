@@ -150,7 +150,7 @@ public final class Search {
     private String notFound() throws IOException {
         String older = sources.saved().segments().isEmpty()
                 ? " For older history, give --backup-config or --snapshot."
-                : " Backups from before a restore need --timeline.";
+                : " If the cluster has been restored since, give the earlier --timeline.";
         if (point instanceof Point.AtRevision at) {
             return "no source has revision " + at.revision() + "." + older
                     + " garboard history shows what is available";
@@ -159,7 +159,11 @@ public final class Search {
             return "no revision is known to be from " + at.time() + " or earlier." + older
                     + " garboard history shows revisions for --to-revision";
         }
-        return "no deletion of " + selection.name() + " began after revision " + reached + "." + older
-                + " To go back to another point, give --to or --to-revision; garboard history shows them";
+        String cause = sources.saved().segments().isEmpty() && reached > 1 ? " Earlier revisions are compacted." : "";
+        String next = selection.withContents()
+                ? " If only some of its objects were deleted, list them with garboard history --deleted, and give"
+                        + " --to-revision the lowest revision at which they were intact"
+                : " To go back to another point, give --to or --to-revision; garboard history shows them";
+        return "no deletion of " + selection.name() + " began after revision " + reached + "." + cause + older + next;
     }
 }

@@ -1,23 +1,51 @@
 package io.garboard.undelete.plan;
 
 import com.google.protobuf.ByteString;
+import io.garboard.core.error.EtcdError;
+import io.garboard.etcd.mvcc.KeyValue;
+import io.garboard.kubernetes.KubernetesObject;
+import io.garboard.undelete.cluster.LiveCluster;
 import io.garboard.undelete.history.Deletion;
 import io.garboard.undelete.history.PastState;
 import io.garboard.undelete.names.KeyText;
 import io.garboard.undelete.names.Registry;
 import io.garboard.undelete.names.Resource;
 import io.garboard.undelete.names.Selection;
+import java.io.IOException;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /**
  * What a plan leaves out and the user may have meant.
  *
  * @param byName false if keys were selected, and not Kubernetes objects
+ * @param existing the keys of other deletions that the live cluster has again
  */
-public record Alternatives(Selection selection, PastState past, boolean byName) {
+public record Alternatives(Selection selection, PastState past, boolean byName, Set<ByteString> existing) {
+
+    public static Alternatives find(LiveCluster cluster, Selection selection, PastState past, boolean byName)
+            throws IOException {
+        Set<ByteString> existing = new HashSet<>();
+        for (ByteString key :
+                past.otherDeletions().stream().map(Deletion::key).distinct().toList()) {
+            try {
+                KeyValue live = cluster.get(key);
+                if (live != null && !KubernetesObject.headOf(live.getValue()).isTerminating()) {
+                    existing.add(key);
+                }
+            } catch (IOException e) {
+                // A backup can show keys that this user may not read.
+                if (!LiveCluster.is(EtcdError.PERMISSION_DENIED, e)) {
+                    throw e;
+                }
+            }
+        }
+        return new Alternatives(selection, past, byName, existing);
+    }
 
     /** The command lacks the connection and source flags, which may hold a password. */
     public record Choice(String command, String reason) {}
@@ -50,13 +78,26 @@ public record Alternatives(Selection selection, PastState past, boolean byName) 
                                         "replaces the new object of that name"));
             }
         }
+        Set<ByteString> present = new HashSet<>(existing);
+        plan.stream().filter(step -> step.write() != null).map(Step::key).forEach(present::add);
+        // A key that is present stays in the list: a controller may have made it again, without its data.
         past.otherDeletions().stream()
                 .filter(deletion -> !deletion.key().equals(selection.anchor()))
-                .sorted(Comparator.comparingLong(deletion -> Math.abs(deletion.intactAt() - past.revision())))
+                .sorted(Comparator.<Deletion, Boolean>comparing(deletion -> present.contains(deletion.key()))
+                        .thenComparingLong(deletion -> Math.abs(deletion.intactAt() - past.revision())))
                 .forEachOrdered(deletion -> choices.add(new Choice(
                         command(deletion.key(), deletion.intactAt()),
-                        "deleted " + (deletion.intactAt() < past.revision() ? "earlier" : "later") + when(deletion))));
+                        reason(deletion, present.contains(deletion.key())))));
         return choices;
+    }
+
+    private String reason(Deletion deletion, boolean isPresent) {
+        String deleted = "deleted " + (deletion.intactAt() < past.revision() ? "earlier" : "later") + when(deletion);
+        if (!isPresent) {
+            return deleted;
+        }
+        return (existing.contains(deletion.key()) ? "exists again" : "this plan restores another version") + "; "
+                + deleted;
     }
 
     /** How to undo all of these deletions at once; empty if there are too few, or no selection covers them. */

@@ -204,8 +204,14 @@ class UndeleteTest {
             }
             assertThat(directory.resolve("out"))
                     .content()
+                    .containsPattern("garboard snapshot save undelete-\\d+.db")
                     .containsSubsequence("garboard snapshot save", "still being deleted", "2 created");
             assertThat(get(etcdctl, SECRET)).contains(Secrets.NEEDLE);
+
+            put(client, "/k8s/secrets/gone/web", object("Secret", ""));
+            etcdctl.insist("del", "--prefix", "/k8s/secrets/");
+            assertThat(run(1, flags, "undelete", "secrets"))
+                    .containsSubsequence("1 blocked", "without the blocked ones", "Write 1 key", "nothing was written");
         }
         assertThat(run(
                         0,
