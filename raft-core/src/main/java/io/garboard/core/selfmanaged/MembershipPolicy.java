@@ -139,7 +139,9 @@ record MembershipPolicy(
         List<ManagedStatus> rivals =
                 peers.where(peer -> Survey.hasUsableData(peer) && peer.getClusterId() != own.getClusterId());
         if (rivals.stream().anyMatch(rival -> own.getForming() || rival.getLeader())) {
-            return new Idle(Survey.names(rivals) + " have another cluster's data, so this one does not grow");
+            return new Idle(
+                    Survey.names(rivals)
+                            + " have another cluster's data, so no member is added. After a restore, this passes once they have restarted");
         }
         Step blocked = null;
         for (ManagedStatus candidate : candidates()) {

@@ -236,7 +236,7 @@ record ClusterPolicy(ManagedStatus own, String finding, boolean mayRun, ClusterG
                         Reason.RESTORE,
                         "restore " + setting.id() + " begins when every member has stopped for it, but "
                                 + (peer == null ? peers().silence(other) : other.getName() + " has not")
-                                + ". Restart it with the setting, or remove the setting here");
+                                + ". If this lasts, restart it with the setting, or remove the setting here");
             }
         }
         return obstacleToFounder();

@@ -95,6 +95,7 @@ final class SpaceCommand implements Callable<Integer> {
             TextTable refusals = new TextTable();
             space.getRefusalsList().forEach(refusal -> refusals.add("The " + refusal));
             out.println(refusals);
+            out.println("Deleted keys count against the quota and the memory until the next compaction.");
         }
         out.printf(
                 "Quota: %s of %s. Files: %s, of which %s are in use.%n%s%n",

@@ -14,7 +14,8 @@ public record StagedMember(DataDir dir) implements AutoCloseable {
     /** Fails if there is anything in the member's place. */
     public static StagedMember create(DataDir dir) throws IOException {
         if (dir.has(Name.MEMBER) || dir.has(Name.IMPORTING)) {
-            throw new IOException("data-dir \"" + dir.root() + "\" not empty or could not be read");
+            throw new IOException("data-dir \"" + dir.root()
+                    + "\" not empty or could not be read: nothing was changed. To restore there, move it aside");
         }
         if (dir.isUsed(Name.WAL)) {
             throw new IOException("wal-dir \"" + dir.wal() + "\" not empty or could not be read: move it aside");
