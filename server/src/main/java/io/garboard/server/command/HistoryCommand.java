@@ -152,7 +152,9 @@ final class HistoryCommand implements Callable<Integer> {
                     : "no " + (deleted ? "deletion" : "version") + " of " + selection.name()
                             + (selection.withContents() ? " or its objects" : "") + " is known; ";
             output.line(none + "this history starts at revision " + first
-                    + (first > 1 ? ". --backup-config and --since reach further back" : ""));
+                    + (first > 1
+                            ? ". --backup-config and --since reach further back, and --timeline to before a restore"
+                            : ""));
         }
     }
 }

@@ -51,6 +51,10 @@ record PlanReport(Output output, Selection selection, PastState past, Alternativ
         if (!alternatives.forAll().isEmpty()) {
             output.line("To go back to before all of these deletions, " + alternatives.forAll());
         }
+        if (!past.beforeDeletion() && (selection.withContents() || selection.anchor() == null)) {
+            output.line("What was created or changed after revision " + past.revision()
+                    + " is left out. To get a deleted object's last version, undelete it by name.");
+        }
         if (past.oldestSearched() > 1) {
             output.line("Deletions before revision " + past.oldestSearched()
                     + " were not searched. garboard history --deleted lists those in the backups.");

@@ -223,6 +223,15 @@ class MistakeTest {
         assertThat(alternatives.of(plan))
                 .extracting(Alternatives.Choice::reason)
                 .containsExactly("deleted earlier", "exists again; deleted earlier");
+        LiveCluster refusing = new LiveCluster(
+                () -> {
+                    throw new IOException("refused");
+                },
+                1);
+        assertThat(Alternatives.find(refusing, alternatives.selection(), alternatives.past(), true)
+                        .of(plan))
+                .as("a failed lookup leaves nothing out")
+                .hasSize(2);
 
         store.delete("namespaces/shop", "configmaps/shop/back", "configmaps/shop/wanted");
         assertThat(undelete("ns/shop", LAST, false).get(0)).startsWith("configmaps/shop/missing ");

@@ -161,8 +161,7 @@ public final class Search {
         }
         String cause = sources.saved().segments().isEmpty() && reached > 1 ? " Earlier revisions are compacted." : "";
         String next = selection.withContents()
-                ? " If only some of its objects were deleted, list them with garboard history --deleted, and give"
-                        + " --to-revision the lowest revision at which they were intact"
+                ? " If only some of its objects were deleted, list them with garboard history --deleted, and undelete them by name"
                 : " To go back to another point, give --to or --to-revision; garboard history shows them";
         return "no deletion of " + selection.name() + " began after revision " + reached + "." + cause + older + next;
     }

@@ -1,7 +1,6 @@
 package io.garboard.undelete.plan;
 
 import com.google.protobuf.ByteString;
-import io.garboard.core.error.EtcdError;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.kubernetes.KubernetesObject;
 import io.garboard.undelete.cluster.LiveCluster;
@@ -27,22 +26,17 @@ import java.util.Set;
  */
 public record Alternatives(Selection selection, PastState past, boolean byName, Set<ByteString> existing) {
 
-    public static Alternatives find(LiveCluster cluster, Selection selection, PastState past, boolean byName)
-            throws IOException {
+    public static Alternatives find(LiveCluster cluster, Selection selection, PastState past, boolean byName) {
         Set<ByteString> existing = new HashSet<>();
-        for (ByteString key :
-                past.otherDeletions().stream().map(Deletion::key).distinct().toList()) {
-            try {
-                KeyValue live = cluster.get(key);
+        try {
+            for (Deletion deletion : past.otherDeletions()) {
+                KeyValue live = cluster.get(deletion.key());
                 if (live != null && !KubernetesObject.headOf(live.getValue()).isTerminating()) {
-                    existing.add(key);
-                }
-            } catch (IOException e) {
-                // A backup can show keys that this user may not read.
-                if (!LiveCluster.is(EtcdError.PERMISSION_DENIED, e)) {
-                    throw e;
+                    existing.add(deletion.key());
                 }
             }
+        } catch (IOException ignored) {
+            // This only orders the list. A key that cannot be read or decrypted must not stop the undelete of others.
         }
         return new Alternatives(selection, past, byName, existing);
     }

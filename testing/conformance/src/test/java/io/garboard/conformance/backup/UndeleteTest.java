@@ -212,6 +212,8 @@ class UndeleteTest {
             etcdctl.insist("del", "--prefix", "/k8s/secrets/");
             assertThat(run(1, flags, "undelete", "secrets"))
                     .containsSubsequence("1 blocked", "without the blocked ones", "Write 1 key", "nothing was written");
+            assertThat(run(0, flags, "undelete", "-n", "shop", "--dry-run", "--snapshot", snapshot, "--to-revision=4"))
+                    .contains("created or changed after revision 4 is left out");
         }
         assertThat(run(
                         0,
