@@ -129,6 +129,17 @@ class RunbookTest {
             Runbook runbook = Runbook.recovery("Replace a corrupt member");
             String decimalId = Long.toUnsignedString(Long.parseUnsignedLong(hexId, 16));
             Map<String, String> all = Map.of("ALL", cluster.endpoints());
+            long lowest = Pattern.compile("\"revision\":(\\d+)")
+                    .matcher(runbook.run(all, Map.of()))
+                    .results()
+                    .mapToLong(match -> Long.parseLong(match.group(1)))
+                    .min()
+                    .orElseThrow();
+            assertThat(runbook.run(all, Map.of("REVISION", Long.toString(lowest)))
+                            .lines()
+                            .filter(line -> line.matches("\\S+, \\d+.*")))
+                    .as("each member's hash, despite the alarm")
+                    .hasSize(3);
             assertThat(runbook.run(all, Map.of())).contains(decimalId).contains("CORRUPT");
             assertThat(runbook.run(all, Map.of())).contains(hexId + ", started, m2");
             differs.kill();
