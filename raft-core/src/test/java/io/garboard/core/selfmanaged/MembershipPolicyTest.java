@@ -141,7 +141,7 @@ class MembershipPolicyTest {
     void aMemberLeavesOnlyWhileThoseThatStayWork() {
         runs(5, 3);
         isGone(2);
-        assertThat(decide(10)).contains("m5 leaves once");
+        assertThat(decide(10)).contains("m5 will leave once");
         gone.clear();
         runs(2, 5);
         assertThat(decide(10)).isEqualTo("REMOVE 5");
