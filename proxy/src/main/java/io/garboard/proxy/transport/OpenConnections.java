@@ -95,6 +95,16 @@ public final class OpenConnections {
         if (idle.isEmpty()) {
             refused.incrementAndGet();
             newest.close();
+            return false;
+        }
+        evict(idle);
+        return true;
+    }
+
+    private synchronized void evict(List<Idle> idle) {
+        // Another event loop may have made room since the caller counted.
+        if (open.size() <= limits.maxConnections()) {
+            return;
         }
         for (Idle one : idle) {
             // At once, so that whoever comes next finds another one.
@@ -103,7 +113,6 @@ public final class OpenConnections {
                 one.connection.closeIfIdle();
             }
         }
-        return !idle.isEmpty();
     }
 
     /** It was to go, and has something to do after all. */
