@@ -124,7 +124,7 @@ final class LeaderRole extends Role {
         int retryTicks = HUNG_RETRY_ELECTIONS * electionTicks;
         if (hung && behindTicks % retryTicks == 0) {
             long next = successors.get(behindTicks / retryTicks % successors.size());
-            var unused = transfer.begin(next, LeadershipMove.SLOW_DISK);
+            var unused = transferLeadership(next, LeadershipMove.SLOW_DISK);
         } else {
             core.yieldLeadership(successors.get(0), LeadershipMove.SLOW_DISK);
         }
@@ -362,6 +362,10 @@ final class LeaderRole extends Role {
 
     /** Whether it was begun. */
     boolean transferLeadership(long toMemberId, LeadershipMove reason) {
+        if (reason == LeadershipMove.SLOW_DISK && mayPropose(EntryType.NORMAL)) {
+            // The others' disks may have stalled since the last entry.
+            append(EntryType.NORMAL, NO_COMMANDS);
+        }
         return transfer.begin(toMemberId, reason);
     }
 }

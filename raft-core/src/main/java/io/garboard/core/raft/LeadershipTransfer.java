@@ -68,7 +68,9 @@ final class LeadershipTransfer {
     /** The successor may have everything now. */
     void complete() {
         Progress progress = successorId == 0 ? null : replication.progress(successorId);
-        if (progress != null && progress.match() == core.log().lastIndex()) {
+        if (progress != null
+                && progress.match() == core.log().lastIndex()
+                && (reason != LeadershipMove.SLOW_DISK || replication.hasQuorumOfWorkingDisks())) {
             core.send(new TimeoutNow(core.id(), successorId, core.term()));
         }
     }

@@ -307,6 +307,11 @@ public final class RaftCore {
         return termState.role().leaderId();
     }
 
+    /** Whether this member leads, or has heard its leader within an election timeout. */
+    public boolean hasFreshLeader() {
+        return termState.role().hasFreshLeader();
+    }
+
     public long commitIndex() {
         return log.commitIndex();
     }

@@ -218,6 +218,16 @@ final class Replication {
         return votersHeard(ticks) - self >= core.membership().quorum();
     }
 
+    /** Whether a majority of others has fsynced the whole log, or waits for a snapshot from this member. An election needs their disks. */
+    boolean hasQuorumOfWorkingDisks() {
+        return core.membership().voters().stream()
+                        .map(others::get)
+                        .filter(other -> other != null
+                                && (other.match() == core.log().lastIndex() || other.state() == State.SNAPSHOT))
+                        .count()
+                >= core.membership().quorum();
+    }
+
     private int votersHeard(int ticks) {
         int active = 0;
         for (Long voter : core.membership().voters()) {
