@@ -210,11 +210,11 @@ final class DecryptingBuffer implements AnswerBuffer {
     }
 
     /**
-     * Takes the answer to the range whose rows come here. Whatever is not as usual (keys that are just being fetched, rules
-     * that changed meanwhile) is left to {@code call}: the same range, which reads once more and without a buffer.
+     * Takes the answer to the range whose rows come here. If the rules have changed meanwhile, or keys are just being fetched,
+     * it runs {@code readAgain}.
      */
     ResponseCallback<RangeResponse> answerOf(
-            EncryptedCall<RangeRequest, RangeResponse> call, EncryptionRules.Source source) {
+            EncryptedCall<RangeRequest, RangeResponse> call, EncryptionRules.Source source, Runnable readAgain) {
         return new ResponseCallback<>() {
             @Override
             public void succeed(RangeResponse response) {
@@ -226,12 +226,12 @@ final class DecryptingBuffer implements AnswerBuffer {
                     throw e;
                 }
                 EncryptionRules now = source.current();
-                if ((unusable != null && now.mayPass(unusable)) || !now.readsAs(rules)) {
+                if ((unusable != null && !now.equals(rules)) || !now.readsAs(rules)) {
                     clear();
-                    call.sendEncrypted();
+                    readAgain.run();
                 } else if (unusable != null) {
                     clear();
-                    unusable.tell(call.callback);
+                    call.retry(unusable, readAgain);
                 } else if (response.getKvsCount() > 0) {
                     // Too few to be worth a buffer, or sorted or filtered.
                     call.succeed(response);

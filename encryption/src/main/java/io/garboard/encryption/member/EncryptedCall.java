@@ -148,7 +148,8 @@ abstract class EncryptedCall<Q, T> implements ResponseCallback<T> {
         return now.isOff() ? sentWith : now;
     }
 
-    private void retry(UnusableValueException failure, Runnable task) {
+    /** Runs the task in a moment if the keys are being fetched, and otherwise fails the call. */
+    final void retry(UnusableValueException failure, Runnable task) {
         if (rules.current().mayPass(failure) && waits < ATTEMPTS_MAX) {
             rules.retryLater(waits++, () -> callback.execute(task));
         } else {

@@ -105,13 +105,16 @@ final class EncryptedKv implements KvService {
             RangeRequest request,
             AnswerBuffer buffer,
             ResponseCallback<RangeResponse> callback) {
+        range(new RangeCall(context, request, buffer, callback), buffer);
+    }
+
+    private void range(RangeCall call, AnswerBuffer buffer) {
         EncryptionRules now = rules.current();
-        RangeCall call = new RangeCall(context, request, buffer, callback);
         if (!call.concerns(now)) {
             call.sendPlain(now);
-        } else if (SortByValue.of(request) == null) {
+        } else if (SortByValue.of(call.request) == null) {
             DecryptingBuffer rows = new DecryptingBuffer(buffer, now);
-            inner.range(context, request, rows, rows.answerOf(call, rules));
+            inner.range(call.context, call.request, rows, rows.answerOf(call, rules, () -> range(call, buffer)));
         } else {
             call.sendEncrypted();
         }
@@ -168,8 +171,10 @@ final class EncryptedKv implements KvService {
         boolean readAgain(EncryptionRules now) {
             if (buffer != null) {
                 buffer.clear();
+                range(context, request, buffer, callback);
+            } else {
+                range(context, request, callback);
             }
-            range(context, request, callback);
             return true;
         }
     }
@@ -269,6 +274,11 @@ final class EncryptedKv implements KvService {
         void restart(int nextTries) {
             txn(context, request, callback, nextTries);
         }
+    }
+
+    @Override
+    public boolean countsByScanning() {
+        return inner.countsByScanning();
     }
 
     @Override

@@ -323,7 +323,8 @@ class DecryptingBufferTest {
         assertThat(stored.ranges).isEqualTo(2);
         assertThat(KeyValue.parseFrom(sent.with(outcome.response()).getKvs(0)).getValue())
                 .isEqualTo(ByteString.copyFrom(new byte[] {1}));
-        assertThat(outcome.response().getKvsCount()).isEqualTo(201);
+        assertThat(sent.with(outcome.response()).getKvsCount()).isEqualTo(201);
+        assertThat(outcome.response().getKvsCount()).as("rows on the heap").isZero();
     }
 
     @Test

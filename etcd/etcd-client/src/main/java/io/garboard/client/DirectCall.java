@@ -3,9 +3,6 @@ package io.garboard.client;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.MessageLite;
 import io.garboard.client.UpstreamConnection.Opening;
-import io.garboard.core.error.EtcdError;
-import io.garboard.core.service.KvService;
-import io.garboard.etcd.rpc.RangeRequest;
 import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -14,7 +11,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -27,26 +23,20 @@ import org.jspecify.annotations.Nullable;
 final class DirectCall implements UpstreamCall {
 
     private static final int FRAME_HEADER_BYTES = 5;
+    private static final byte[] NO_BYTES = {};
     private static final String STATUS = "grpc-status";
     private static final String MESSAGE = "grpc-message";
     private static final Pattern ESCAPE = Pattern.compile("%(\\p{XDigit}{2})");
 
-    /** Range responses above this size share a third of the heap while they arrive. Callers read the others in pages. */
-    private static final int LARGE_RANGE_BYTES = 2 << 20;
-
-    private static final AtomicLong FREE_RANGE_BYTES =
-            new AtomicLong(Runtime.getRuntime().maxMemory() / 3);
-
     private final DirectConnection connection;
     private final int stream;
     private final boolean hasOneRequest;
-    private final boolean isPageable;
+
     private final Listener listener;
     private final byte[] frameHeader = new byte[FRAME_HEADER_BYTES];
     private int frameHeaderBytes;
-    private byte @Nullable [] message;
-    private int messageBytes;
-    private int reservedBytes;
+    private byte[] message = NO_BYTES;
+    private int leftBytes;
     /** Arrived, and not yet given back to the sender's window. */
     private int owedBytes;
 
@@ -56,11 +46,6 @@ final class DirectCall implements UpstreamCall {
         this.connection = connection;
         this.stream = stream;
         this.hasOneRequest = opening.last();
-        this.isPageable = !opening.own()
-                && opening.request() instanceof RangeRequest range
-                && !range.getRangeEnd().isEmpty()
-                && range.getLimit() != 1
-                && KvService.isPageable(range);
         this.listener = listener;
     }
 
@@ -95,7 +80,6 @@ final class DirectCall implements UpstreamCall {
     public void cancel() {
         if (!ended) {
             ended = true;
-            release();
             connection.cancel(stream);
         }
     }
@@ -128,8 +112,8 @@ final class DirectCall implements UpstreamCall {
     }
 
     private void read(ByteBuf data) {
-        byte[] current = message;
-        if (current == null) {
+        RangeRows rows = listener.rows();
+        if (frameHeaderBytes < FRAME_HEADER_BYTES) {
             int taken = Math.min(data.readableBytes(), FRAME_HEADER_BYTES - frameHeaderBytes);
             data.readBytes(frameHeader, frameHeaderBytes, taken);
             frameHeaderBytes += taken;
@@ -141,24 +125,21 @@ final class DirectCall implements UpstreamCall {
                 fail(Status.INTERNAL.withDescription("the upstream sent a message that is compressed or too long"));
                 return;
             }
-            if (isPageable && length > LARGE_RANGE_BYTES) {
-                reservedBytes += length;
-                if (FREE_RANGE_BYTES.addAndGet(-length) < 0) {
-                    fail(Status.RESOURCE_EXHAUSTED.withDescription(EtcdError.ANSWER_TOO_LARGE.text()));
-                    return;
-                }
-            }
-            current = new byte[length];
-            message = current;
-            messageBytes = 0;
+            leftBytes = length;
+            message = rows == null ? new byte[length] : NO_BYTES;
         }
-        int taken = Math.min(data.readableBytes(), current.length - messageBytes);
-        data.readBytes(current, messageBytes, taken);
-        messageBytes += taken;
-        if (messageBytes == current.length) {
-            message = null;
+        int taken = Math.min(data.readableBytes(), leftBytes);
+        if (rows == null) {
+            data.readBytes(message, message.length - leftBytes, taken);
+        } else {
+            rows.add(data.readSlice(taken).nioBuffer());
+        }
+        leftBytes -= taken;
+        if (leftBytes == 0) {
+            byte[] rest = message;
+            message = NO_BYTES;
             frameHeaderBytes = 0;
-            listener.message(current);
+            listener.message(rest);
         }
     }
 
@@ -210,18 +191,7 @@ final class DirectCall implements UpstreamCall {
     void end(Status status, boolean unseen) {
         if (!ended) {
             ended = true;
-            try {
-                listener.ended(status, unseen);
-            } finally {
-                release();
-            }
-        }
-    }
-
-    private void release() {
-        if (reservedBytes > 0) {
-            FREE_RANGE_BYTES.addAndGet(reservedBytes);
-            reservedBytes = 0;
+            listener.ended(status, unseen);
         }
     }
 }

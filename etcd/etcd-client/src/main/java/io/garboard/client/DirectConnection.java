@@ -110,6 +110,8 @@ final class DirectConnection implements UpstreamConnection {
                 .encoderEnforceMaxConcurrentStreams(true)
                 // A guard for servers: an etcd resets each call that takes too long, and would lose its watches for it.
                 .decoderEnforceMaxRstFramesPerWindow(0, 0)
+                // So is this one: each frame that still arrives for a cancelled call is answered with a reset.
+                .encoderEnforceMaxRstFramesPerWindow(0, 0)
                 .gracefulShutdownTimeoutMillis(0)
                 .build();
         Future<Channel> dialing = Dialer.dial(loop, url);

@@ -4,10 +4,12 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import io.garboard.client.UpstreamConnection.Opening;
 import io.garboard.core.error.EtcdError;
+import io.garboard.core.row.AnswerBuffer;
 import io.garboard.core.service.Answers;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
 import io.grpc.Status;
+import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
@@ -18,9 +20,16 @@ final class UnaryCall<O extends MessageLite> implements UpstreamCall.Listener {
 
     private final EtcdMethod<?, O> method;
     private final ResponseCallback<O> callback;
+    private final @Nullable RangeRows rows;
     private byte @Nullable [] answer;
 
     UnaryCall(EtcdMethod<?, O> method, ResponseCallback<O> callback) {
+        this(method, null, callback);
+    }
+
+    /** @param buffer takes the rows of a range; null to leave them in the response */
+    UnaryCall(EtcdMethod<?, O> method, @Nullable AnswerBuffer buffer, ResponseCallback<O> callback) {
+        this.rows = buffer == null ? null : new RangeRows(buffer);
         this.method = method;
         this.callback = callback;
     }
@@ -45,6 +54,11 @@ final class UnaryCall<O extends MessageLite> implements UpstreamCall.Listener {
     }
 
     @Override
+    public @Nullable RangeRows rows() {
+        return rows;
+    }
+
+    @Override
     public void message(byte[] message) {
         answer = message;
     }
@@ -58,8 +72,16 @@ final class UnaryCall<O extends MessageLite> implements UpstreamCall.Listener {
             UpstreamFailure.of(status).tell(callback);
         } else if (message == null) {
             callback.fail(EtcdError.UPSTREAM_FAILED, "the upstream gave no answer");
-        } else {
+        } else if (rows == null) {
             succeed(message);
+        } else {
+            rows.add(ByteBuffer.wrap(message));
+            EtcdError failure = rows.failure();
+            if (failure == null) {
+                succeed(rows.otherFields());
+            } else {
+                callback.fail(failure);
+            }
         }
     }
 

@@ -2,6 +2,7 @@ package io.garboard.client;
 
 import com.google.protobuf.MessageLite;
 import io.grpc.Status;
+import org.jspecify.annotations.Nullable;
 
 /** One gRPC call. Confined to its connection's event loop, but for {@link #execute}. */
 interface UpstreamCall {
@@ -9,6 +10,11 @@ interface UpstreamCall {
     interface Listener {
         /** A message, whose bytes are the listener's own from now on. */
         void message(byte[] message);
+
+        /** Takes a message as it arrives, if the transport can; {@link #message} then gets no bytes. Null for whole messages. */
+        default @Nullable RangeRows rows() {
+            return null;
+        }
 
         /** Whether another message may come. Asked after each. */
         default boolean hasRoom() {

@@ -3,9 +3,11 @@ package io.garboard.client;
 import com.google.protobuf.MessageLite;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.error.EtcdError.GrpcCode;
+import io.garboard.core.row.AnswerBuffer;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
 import io.grpc.MethodDescriptor;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /** Calls of one request and one response, made of the cluster that is in use. Any thread. */
@@ -22,13 +24,28 @@ final class UpstreamCalls {
         return route.inUse().isOnEventLoop();
     }
 
+    /** The caller's event loop. It never runs a task inline. */
+    Executor ownLoop() {
+        return route.inUse().ownLoop();
+    }
+
     /** Asks in the name of the one who asks here. */
     <I extends MessageLite, O extends MessageLite> void call(
             EtcdMethod<I, O> method, RequestContext context, I request, ResponseCallback<O> callback) {
+        call(method, context, request, null, callback);
+    }
+
+    /** The same for a range whose rows go into {@code buffer}. */
+    <I extends MessageLite, O extends MessageLite> void call(
+            EtcdMethod<I, O> method,
+            RequestContext context,
+            I request,
+            @Nullable AnswerBuffer buffer,
+            ResponseCallback<O> callback) {
         if (route.mayChange()) {
-            new Attempt<>(method, context, request, callback).begin();
+            new Attempt<>(method, context, request, buffer, callback).begin();
         } else {
-            begin(route.inUse(), method, context, request, callback);
+            begin(route.inUse(), method, context, request, buffer, callback);
         }
     }
 
@@ -47,12 +64,16 @@ final class UpstreamCalls {
             EtcdMethod<I, O> method,
             RequestContext context,
             I request,
+            @Nullable AnswerBuffer buffer,
             ResponseCallback<O> callback) {
         if (method.changes() && !context.tryPropose()) {
             callback.fail(EtcdError.REQUEST_CANCELED);
             return;
         }
-        asked.call(UnaryCall.opening(method, context, request, true), new UnaryCall<>(method, callback), call -> {});
+        asked.call(
+                UnaryCall.opening(method, context, request, true),
+                new UnaryCall<>(method, buffer, callback),
+                call -> {});
     }
 
     /**
@@ -64,10 +85,17 @@ final class UpstreamCalls {
         private final EtcdMethod<I, O> method;
         private final RequestContext context;
         private final I request;
+        private final @Nullable AnswerBuffer buffer;
         private final ResponseCallback<O> callback;
         private UpstreamEndpoints asked = route.inUse();
 
-        Attempt(EtcdMethod<I, O> method, RequestContext context, I request, ResponseCallback<O> callback) {
+        Attempt(
+                EtcdMethod<I, O> method,
+                RequestContext context,
+                I request,
+                @Nullable AnswerBuffer buffer,
+                ResponseCallback<O> callback) {
+            this.buffer = buffer;
             this.method = method;
             this.context = context;
             this.request = request;
@@ -85,13 +113,16 @@ final class UpstreamCalls {
         }
 
         private void send() {
-            UpstreamCalls.begin(asked, method, context, request, this);
+            UpstreamCalls.begin(asked, method, context, request, buffer, this);
         }
 
         private void retry() {
             if (context.isEnded()) {
                 callback.fail(EtcdError.REQUEST_CANCELED);
             } else {
+                if (buffer != null) {
+                    buffer.clear();
+                }
                 begin();
             }
         }

@@ -281,6 +281,11 @@ public final class UpstreamEndpoints {
         }
 
         @Override
+        public @Nullable RangeRows rows() {
+            return listener.rows();
+        }
+
+        @Override
         public boolean hasRoom() {
             return listener.hasRoom();
         }

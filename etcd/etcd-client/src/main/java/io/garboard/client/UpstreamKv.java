@@ -1,8 +1,11 @@
 package io.garboard.client;
 
+import io.garboard.core.error.EtcdError;
+import io.garboard.core.row.AnswerBuffer;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
+import io.garboard.core.task.HeapShare;
 import io.garboard.etcd.rpc.CompactionRequest;
 import io.garboard.etcd.rpc.CompactionResponse;
 import io.garboard.etcd.rpc.DeleteRangeRequest;
@@ -35,6 +38,10 @@ final class UpstreamKv implements KvService {
     private static final EtcdMethod<CompactionRequest, CompactionResponse> COMPACT =
             EtcdMethod.changes(KVGrpc.getCompactMethod(), CompactionResponse.parser());
 
+    /** Each holds its first megabyte, and a few copies of one row. */
+    private static final int LISTS_MAX = (int) Math.max(2, HeapShare.usableBytes() / (12 << 20));
+
+    private final RangeTurns turns = new RangeTurns(LISTS_MAX);
     private final UpstreamCalls calls;
     private final GatheredReads gathered = new GatheredReads(this);
 
@@ -56,6 +63,66 @@ final class UpstreamKv implements KvService {
         }
     }
 
+    /** Call it on an event loop. The buffer is filled there, and the callback runs there. */
+    @Override
+    public void range(
+            RequestContext context,
+            RangeRequest request,
+            AnswerBuffer buffer,
+            ResponseCallback<RangeResponse> callback) {
+        if (request.getCountOnly() || !KvService.isPageable(request)) {
+            range(context, request, callback);
+        } else if (!turns.acquire(context.caller(), calls.ownLoop(), () -> list(context, request, buffer, callback))) {
+            callback.fail(EtcdError.TOO_MANY_REQUESTS);
+        }
+    }
+
+    private void list(
+            RequestContext context,
+            RangeRequest request,
+            AnswerBuffer buffer,
+            ResponseCallback<RangeResponse> callback) {
+        Turn turn = new Turn(turns, callback);
+        if (context.isEnded()) {
+            turn.fail(EtcdError.REQUEST_CANCELED);
+        } else if (context.room().isFree(true, () -> range(context, request, buffer, callback))) {
+            calls.call(request.getSerializable() ? SERIALIZABLE_RANGE : RANGE, context, request, buffer, turn);
+        } else {
+            turns.release();
+        }
+    }
+
+    private record Turn(RangeTurns turns, ResponseCallback<RangeResponse> callback)
+            implements ResponseCallback<RangeResponse> {
+        @Override
+        public void succeed(RangeResponse response) {
+            end(() -> callback.succeed(response));
+        }
+
+        @Override
+        public void fail(EtcdError error) {
+            end(() -> callback.fail(error));
+        }
+
+        @Override
+        public void fail(EtcdError error, String text) {
+            end(() -> callback.fail(error, text));
+        }
+
+        @Override
+        public void execute(Runnable task) {
+            callback.execute(task);
+        }
+
+        private void end(Runnable outcome) {
+            try {
+                callback.execute(outcome);
+            } finally {
+                turns.release();
+            }
+        }
+    }
+
     void readAlone(RequestContext context, RangeRequest request, ResponseCallback<RangeResponse> callback) {
         calls.call(request.getSerializable() ? SERIALIZABLE_RANGE : RANGE, context, request, callback);
     }
@@ -74,6 +141,11 @@ final class UpstreamKv implements KvService {
     @Override
     public void txn(RequestContext context, TxnRequest request, ResponseCallback<TxnResponse> callback) {
         calls.call(KvService.isReadOnly(request) ? READ_ONLY_TXN : TXN, context, request, callback);
+    }
+
+    @Override
+    public boolean countsByScanning() {
+        return true;
     }
 
     @Override

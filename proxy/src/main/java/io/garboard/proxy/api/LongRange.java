@@ -57,7 +57,7 @@ record LongRange(
 
     private void respond(RangeResponse response) {
         RangeResponse tail = response;
-        // An upstream's rows come on the heap, and are sent in one piece only while there is room for that.
+        // Rows that came on the heap are sent in one piece only while there is room for that.
         int sizeBytes = response.getSerializedSize();
         if (sizeBytes > WHOLE_BYTES_MAX
                 || (sizeBytes > PART_BYTES && !context.room().isFree(true, () -> {}))) {

@@ -35,6 +35,11 @@ public interface KvService {
         range(context, request, callback);
     }
 
+    /** Whether each page of a range costs a walk to the range's end, as in etcd. */
+    default boolean countsByScanning() {
+        return false;
+    }
+
     /** Whether reading it page by page gives the same rows. */
     static boolean isPageable(RangeRequest range) {
         return hasNaturalOrder(range) && range.getSortTarget() == RangeRequest.SortTarget.KEY && !hasFilters(range);

@@ -153,6 +153,11 @@ public final class MeteredKv implements KvService {
     }
 
     @Override
+    public boolean countsByScanning() {
+        return inner.countsByScanning();
+    }
+
+    @Override
     public void compact(
             RequestContext context, CompactionRequest request, ResponseCallback<CompactionResponse> callback) {
         inner.compact(context, request, callback);

@@ -1,6 +1,7 @@
 package io.garboard.etcdproxy.encryption;
 
 import io.garboard.core.error.EtcdError;
+import io.garboard.core.row.AnswerBuffer;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
@@ -43,6 +44,20 @@ final class ClientKv implements KvService {
     }
 
     @Override
+    public void range(
+            RequestContext context,
+            RangeRequest request,
+            AnswerBuffer buffer,
+            ResponseCallback<RangeResponse> callback) {
+        CheckedRows rows = new CheckedRows(buffer);
+        inner.range(
+                context,
+                request,
+                rows,
+                checked(callback, response -> rows.hasCiphertext() || Ciphertexts.inRows(response.getKvsList())));
+    }
+
+    @Override
     public void put(RequestContext context, PutRequest request, ResponseCallback<PutResponse> callback) {
         if (admit(request, callback)) {
             inner.put(context, request, checked(callback, response -> Ciphertexts.inRow(response.getPrevKv())));
@@ -63,6 +78,11 @@ final class ClientKv implements KvService {
         if (admit(request, callback)) {
             inner.txn(context, request, checked(callback, Ciphertexts::inTxn));
         }
+    }
+
+    @Override
+    public boolean countsByScanning() {
+        return inner.countsByScanning();
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.garboard.etcdproxy.encryption;
 import com.google.protobuf.ByteString;
 import io.garboard.core.encryption.rules.KeyPrefixes;
 import io.garboard.core.error.EtcdError;
+import io.garboard.core.row.AnswerBuffer;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
@@ -92,6 +93,17 @@ final class GuardedKv implements KvService {
     }
 
     @Override
+    public void range(
+            RequestContext context,
+            RangeRequest request,
+            AnswerBuffer buffer,
+            ResponseCallback<RangeResponse> callback) {
+        if (isCurrent(callback)) {
+            upstream.range(context, request, buffer, callback);
+        }
+    }
+
+    @Override
     public void put(RequestContext context, PutRequest request, ResponseCallback<PutResponse> callback) {
         SharedState now = shared.current();
         if (!isCurrent(callback)) {
@@ -158,6 +170,11 @@ final class GuardedKv implements KvService {
         if (isCurrent(callback)) {
             upstream.deleteRange(context, request, callback);
         }
+    }
+
+    @Override
+    public boolean countsByScanning() {
+        return upstream.countsByScanning();
     }
 
     @Override

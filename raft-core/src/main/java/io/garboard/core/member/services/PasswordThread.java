@@ -3,6 +3,7 @@ package io.garboard.core.member.services;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.service.Caller;
 import io.garboard.core.service.ResponseCallback;
+import io.garboard.core.task.FairQueue;
 import io.garboard.core.task.MemberThreads;
 import io.garboard.core.task.Worker;
 import java.util.concurrent.RejectedExecutionException;

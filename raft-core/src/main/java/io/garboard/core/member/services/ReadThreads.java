@@ -7,6 +7,7 @@ import io.garboard.core.node.FaultHandler;
 import io.garboard.core.service.Caller;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
+import io.garboard.core.task.FairQueue;
 import io.garboard.core.task.MemberThreads;
 import io.garboard.core.task.Worker;
 import io.garboard.spi.storage.StorageException;

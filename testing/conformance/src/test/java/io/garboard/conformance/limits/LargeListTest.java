@@ -2,6 +2,7 @@ package io.garboard.conformance.limits;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.util.concurrent.Futures;
 import com.google.protobuf.ByteString;
 import io.garboard.conformance.harness.EncryptionFiles;
 import io.garboard.conformance.harness.EtcdClient;
@@ -20,12 +21,15 @@ import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -66,6 +70,27 @@ class LargeListTest {
                     Map.of("_JAVA_OPTIONS", "-Xmx64m -XX:MaxDirectMemorySize=60m -XX:+ExitOnOutOfMemoryError"));
             proxy.start();
             assertListed(proxy);
+            assertListedAtOnce(proxy);
+        }
+    }
+
+    /** Together they are three times the heap. */
+    private static void assertListedAtOnce(ServerProcess proxy) throws Exception {
+        RangeRequest list = LIST.toBuilder().setLimit(630).build();
+        List<EtcdClient> clients = Stream.generate(proxy::connect).limit(20).toList();
+        try {
+            List<Future<Integer>> counts = new ArrayList<>();
+            for (int i = 0; i < 100; i++) {
+                counts.add(Futures.transform(
+                        KVGrpc.newFutureStub(clients.get(i % 20).channel()).range(list),
+                        RangeResponse::getKvsCount,
+                        Runnable::run));
+            }
+            for (Future<Integer> count : counts) {
+                assertThat(count.get(3, TimeUnit.MINUTES)).isEqualTo(630);
+            }
+        } finally {
+            clients.forEach(EtcdClient::close);
         }
     }
 

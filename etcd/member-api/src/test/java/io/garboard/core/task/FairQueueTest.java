@@ -1,4 +1,4 @@
-package io.garboard.core.member.services;
+package io.garboard.core.task;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

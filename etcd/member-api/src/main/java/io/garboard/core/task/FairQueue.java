@@ -1,4 +1,4 @@
-package io.garboard.core.member.services;
+package io.garboard.core.task;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <K> the owner type, compared by identity
  */
-final class FairQueue<K, T> {
+public final class FairQueue<K, T> {
 
     private final int maxPerOwner;
     private final int max;
@@ -28,13 +28,13 @@ final class FairQueue<K, T> {
      * @param maxPerOwner the capacity per owner
      * @param max the total capacity
      */
-    FairQueue(int maxPerOwner, int max) {
+    public FairQueue(int maxPerOwner, int max) {
         this.maxPerOwner = maxPerOwner;
         this.max = max;
     }
 
     /** Returns false if either capacity is reached. */
-    synchronized boolean add(K owner, T task) {
+    public synchronized boolean add(K owner, T task) {
         if (size == max) {
             return false;
         }
@@ -52,7 +52,7 @@ final class FairQueue<K, T> {
     }
 
     /** Null if the queue is empty. */
-    synchronized @Nullable T poll() {
+    public synchronized @Nullable T poll() {
         K owner = turns.poll();
         if (owner == null) {
             return null;

@@ -1,0 +1,118 @@
+package io.garboard.client;
+
+import com.google.protobuf.WireFormat;
+import io.garboard.core.error.EtcdError;
+import io.garboard.core.row.AnswerBuffer;
+import io.garboard.etcd.wire.RangeResponse;
+import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Moves the rows of a RangeResponse into a buffer as they arrive, and holds at most one of them. Confined to one thread. */
+final class RangeRows {
+    private static final int ROW_TAG = RangeResponse.KVS_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
+
+    private final AnswerBuffer buffer;
+    private final ByteArrayOutputStream otherFields = new ByteArrayOutputStream();
+
+    /** Of the current field; 0 between fields. */
+    private int tag;
+
+    private long varint;
+    private int varintBits;
+
+    /** Of the current field's content. */
+    private int leftBytes;
+
+    /** A row that arrives in several pieces. */
+    private ByteBuffer partial = ByteBuffer.allocate(0);
+
+    private @Nullable EtcdError failure;
+
+    RangeRows(AnswerBuffer buffer) {
+        this.buffer = buffer;
+    }
+
+    /** Takes the next piece of the message. It never throws, since that would close a connection which others share. */
+    void add(ByteBuffer piece) {
+        try {
+            while (piece.hasRemaining() && failure == null) {
+                if (leftBytes == 0) {
+                    readVarint(piece.get());
+                } else if (tag == ROW_TAG) {
+                    readRow(piece);
+                } else {
+                    otherFields.write(piece.get());
+                    expect(leftBytes - 1L);
+                }
+            }
+        } catch (RuntimeException e) {
+            failure = EtcdError.UPSTREAM_FAILED;
+        } catch (OutOfMemoryError e) {
+            // The buffer's direct memory.
+            failure = EtcdError.TOO_MANY_REQUESTS;
+        }
+    }
+
+    private void readVarint(byte next) {
+        boolean startsRow = tag == 0 && varintBits == 0 && next == ROW_TAG;
+        if (tag != ROW_TAG && !startsRow) {
+            otherFields.write(next);
+        }
+        varint |= (next & 0x7fL) << varintBits;
+        varintBits += 7;
+        if (next < 0) {
+            return;
+        }
+        long value = varint;
+        varint = 0;
+        varintBits = 0;
+        if (tag != 0) {
+            expect(WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_LENGTH_DELIMITED ? value : 0);
+            return;
+        }
+        tag = Math.toIntExact(value);
+        switch (WireFormat.getTagWireType(tag)) {
+            case WireFormat.WIRETYPE_FIXED64 -> expect(Long.BYTES);
+            case WireFormat.WIRETYPE_FIXED32 -> expect(Integer.BYTES);
+            default -> {}
+        }
+    }
+
+    private void expect(long bytes) {
+        leftBytes = (int) Objects.checkIndex(bytes, Integer.MAX_VALUE);
+        if (leftBytes == 0) {
+            tag = 0;
+        }
+    }
+
+    private void readRow(ByteBuffer piece) {
+        int bytes = Math.min(leftBytes, piece.remaining());
+        if (partial.position() == 0 && bytes == leftBytes) {
+            buffer.take(piece, piece.position(), bytes);
+        } else {
+            if (partial.remaining() < leftBytes) {
+                partial = ByteBuffer.allocate(leftBytes);
+            }
+            partial.put(piece.slice(piece.position(), bytes));
+            if (bytes == leftBytes) {
+                buffer.take(partial, 0, partial.position());
+                partial.clear();
+            }
+        }
+        piece.position(piece.position() + bytes);
+        expect((long) leftBytes - bytes);
+    }
+
+    /** Null if all rows are in the buffer. Ask at the end of the message. */
+    @Nullable
+    EtcdError failure() {
+        return failure == null && tag != 0 ? EtcdError.UPSTREAM_FAILED : failure;
+    }
+
+    /** The message without its rows. */
+    byte[] otherFields() {
+        return otherFields.toByteArray();
+    }
+}

@@ -1,0 +1,55 @@
+package io.garboard.etcdproxy.encryption;
+
+import com.google.protobuf.UnsafeByteOperations;
+import io.garboard.core.row.AnswerBuffer;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
+
+/** Looks for {@link Ciphertexts} in the rows of a list as they pass into its buffer. Confined to one thread at a time. */
+final class CheckedRows implements AnswerBuffer {
+    private final AnswerBuffer target;
+
+    /** Where the last row was given room. It is complete by the next call. */
+    private @Nullable ByteBuffer unchecked;
+
+    private boolean found;
+
+    CheckedRows(AnswerBuffer target) {
+        this.target = target;
+    }
+
+    @Override
+    public ByteBuffer room(int sizeBytes) {
+        check();
+        ByteBuffer room = target.room(sizeBytes);
+        unchecked = room.slice(room.position(), sizeBytes);
+        return room;
+    }
+
+    @Override
+    public void take(ByteBuffer memory, int offset, int sizeBytes) {
+        check();
+        unchecked = memory.slice(offset, sizeBytes);
+        check();
+        target.take(memory, offset, sizeBytes);
+    }
+
+    @Override
+    public void clear() {
+        unchecked = null;
+        found = false;
+        target.clear();
+    }
+
+    boolean hasCiphertext() {
+        check();
+        return found;
+    }
+
+    private void check() {
+        if (unchecked != null) {
+            found |= Ciphertexts.inRow(UnsafeByteOperations.unsafeWrap(unchecked));
+            unchecked = null;
+        }
+    }
+}
