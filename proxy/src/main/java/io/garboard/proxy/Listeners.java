@@ -5,6 +5,7 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
 import io.garboard.config.ListenUrl;
+import io.garboard.core.task.HeapBudget;
 import io.garboard.proxy.console.ConsolePages;
 import io.garboard.proxy.grpc.GrpcService;
 import io.garboard.proxy.http.ErrorPages;
@@ -65,6 +66,7 @@ final class Listeners {
     /** {@code gateway}: null for none. */
     Listeners(
             ProxyConfig config,
+            HeapBudget heap,
             EventLoops eventLoops,
             GrpcService grpc,
             @Nullable JsonGateway gateway,
@@ -78,7 +80,7 @@ final class Listeners {
         this.gateway = gateway;
         this.http = http;
         this.console = console;
-        this.clients = new OpenConnections(config.connections());
+        this.clients = new OpenConnections(config.connections(), heap);
         this.observers = new OpenConnections(config.connections().withMaxConnections(OBSERVERS_MAX));
         this.browsers = new OpenConnections(config.connections().withMaxConnections(OBSERVERS_MAX));
     }

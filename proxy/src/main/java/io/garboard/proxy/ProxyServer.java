@@ -120,7 +120,8 @@ public final class ProxyServer {
         this.timer = Executors.newSingleThreadScheduledExecutor(ProxyServer::daemon);
         this.leaderMonitor = new LeaderMonitor(member, calls);
         this.meters = metrics.meters();
-        this.listeners = new Listeners(config, loops, grpc, config.jsonGateway() ? gateway : null, http, pages, timer);
+        this.listeners = new Listeners(
+                config, member.heap(), loops, grpc, config.jsonGateway() ? gateway : null, http, pages, timer);
         Gauge.builder("garboard_certificate_expiry_timestamp_seconds", listeners, Listeners::certificateExpirySeconds)
                 .description("When the certificate that clients see expires; 0 if there is none.")
                 .register(metrics.meters());

@@ -5,7 +5,7 @@ import io.garboard.core.backup.Restore;
 import io.garboard.core.backup.SavedState;
 import io.garboard.core.backup.Workspace;
 import io.garboard.core.backup.Workspace.NoSpaceException;
-import io.garboard.core.task.HeapShare;
+import io.garboard.core.task.HeapBudget;
 import io.garboard.core.wal.BulkFile;
 import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
@@ -34,7 +34,7 @@ final class BackupDownload implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BackupDownload.class);
 
     /** Each download holds about 3 MiB of heap, possibly beside a running member. */
-    private static final int AHEAD = (int) Math.max(2, Math.min(8, HeapShare.usableBytes() >> 25));
+    private static final int AHEAD = (int) Math.max(2, Math.min(8, HeapBudget.restoreBytes() / 2 / (3 << 20)));
     /** Stored bytes of the files that are fetched ahead, beyond the first. They unpack to several times that. */
     private static final long AHEAD_BYTES = 4 << 20;
 

@@ -90,8 +90,7 @@ public final class ActiveCalls {
 
     /** Whether this member has a hung fsync or cannot apply, so that it may miss events that the cluster commits. */
     boolean isStalled() {
-        String reason = member.unavailability();
-        return !reason.isEmpty() && !reason.equals(EtcdError.NO_LEADER.text());
+        return member.fallsBehind();
     }
 
     boolean hasLeader() {

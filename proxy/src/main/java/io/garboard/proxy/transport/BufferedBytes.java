@@ -12,6 +12,10 @@ final class BufferedBytes {
 
     private final long max;
     private final AtomicLong bytes = new AtomicLong();
+
+    /** The part of {@link #bytes} that requests take. */
+    private final AtomicLong requestBytes = new AtomicLong();
+
     private final Set<ClientConnection> waiting = ConcurrentHashMap.newKeySet();
 
     BufferedBytes(long max) {
@@ -30,13 +34,23 @@ final class BufferedBytes {
         }
     }
 
+    /** Notes how much of what was {@link #add added} is requests. */
+    void countRequests(long changeBytes) {
+        requestBytes.addAndGet(changeBytes);
+    }
+
+    /** Responses do not count: a read can wait for room, but a request that has begun to arrive can only be refused. */
+    boolean isFullOfRequests() {
+        return requestBytes.get() >= max;
+    }
+
     boolean isExceeded() {
         return bytes.get() >= max;
     }
 
     /** Whether there was so much before this large answer that it must not be added, wherever the others came from. */
     boolean isFullBefore(long answerBytes) {
-        return (bytes.get() - answerBytes) / 2 >= max;
+        return (bytes.get() - requestBytes.get() - answerBytes) / 2 >= max;
     }
 
     /** Has a connection look again, once, when there is room. */

@@ -62,6 +62,8 @@ public final class ClientConnection implements AnswerRoom {
     /** The value of {@link #heldBytes} last reported to {@link #all}. */
     private long reportedBytes;
 
+    private long reportedRequestBytes;
+
     ClientConnection(Executor eventLoop, BufferedBytes all, long maxBytes) {
         this.eventLoop = eventLoop;
         this.all = all;
@@ -163,7 +165,7 @@ public final class ClientConnection implements AnswerRoom {
      */
     public boolean hold(long moreBytes) {
         long sum = requestBytes + moreBytes;
-        if (sum > maxBytes || (sum > LOW_WATER_BYTES && all.isExceeded())) {
+        if (sum > maxBytes || (sum > LOW_WATER_BYTES && all.isFullOfRequests())) {
             return false;
         }
         requestBytes = sum;
@@ -267,11 +269,20 @@ public final class ClientConnection implements AnswerRoom {
     /** Updates the global total in large steps, because all threads contend for it. */
     private void report() {
         long held = heldBytes();
-        long change = held - reportedBytes;
-        if (change >= LOW_WATER_BYTES || change <= -LOW_WATER_BYTES || (held == 0 && change != 0)) {
+        if (isWorthReporting(held, reportedBytes)) {
+            long change = held - reportedBytes;
             reportedBytes = held;
             all.add(change);
         }
+        long requests = requestBytes + unreadBytes;
+        if (isWorthReporting(requests, reportedRequestBytes)) {
+            all.countRequests(requests - reportedRequestBytes);
+            reportedRequestBytes = requests;
+        }
+    }
+
+    private static boolean isWorthReporting(long bytes, long reported) {
+        return Math.abs(bytes - reported) >= LOW_WATER_BYTES || (bytes == 0 && reported != 0);
     }
 
     void unread(long nowBytes) {

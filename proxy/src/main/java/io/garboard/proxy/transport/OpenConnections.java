@@ -1,6 +1,8 @@
 package io.garboard.proxy.transport;
 
 import com.linecorp.armeria.server.ServerBuilder;
+import io.garboard.core.task.HeapBudget;
+import io.garboard.core.task.HeapBudget.Part;
 import io.garboard.proxy.ConnectionLimits;
 import java.util.Comparator;
 import java.util.List;
@@ -26,6 +28,14 @@ public final class OpenConnections {
     /** Looking for those that may go takes a look at all: so several go together. */
     private static final int EVICTED_PART = 16;
 
+    private static final int FEW = 64;
+
+    /** Measured with mutual TLS and one watch stream. */
+    private static final long CONNECTION_BYTES = 15 << 10;
+
+    private static final long STREAM_BYTES = 4 << 10;
+
+    private final HeapBudget heap;
     private final ConnectionLimits limits;
     private final BufferedBytes buffers;
     private final Set<ConnectionGuard> open = ConcurrentHashMap.newKeySet();
@@ -35,11 +45,19 @@ public final class OpenConnections {
     // Since the last log line.
     private final AtomicInteger refused = new AtomicInteger();
     private final AtomicInteger evicted = new AtomicInteger();
+    private volatile int reachedLimit;
 
     /** Guarded by this. */
     private long nextLogNanos = System.nanoTime();
 
+    /** For listeners with few connections. */
     public OpenConnections(ConnectionLimits limits) {
+        this(limits, HeapBudget.unlimited());
+    }
+
+    public OpenConnections(ConnectionLimits limits, HeapBudget heap) {
+        this.heap = heap;
+        heap.charge(Part.CLIENTS, () -> open.size() * CONNECTION_BYTES + streams.get() * STREAM_BYTES);
         this.limits = limits;
         this.buffers = new BufferedBytes(limits.allBytes());
     }
@@ -64,11 +82,17 @@ public final class OpenConnections {
     void add(ConnectionGuard connection) {
         open.add(connection);
         boolean mayMakeRoom = true;
-        while (mayMakeRoom && open.size() > limits.maxConnections()) {
+        while (mayMakeRoom && isOverLimit()) {
+            reachedLimit = Math.min(limits.maxConnections(), open.size() - 1);
             // Again if others have taken the same ones out.
             mayMakeRoom = makeRoom(connection);
             logDrops();
         }
+    }
+
+    /** Other clients' streams and watchers must not lock everybody out. */
+    private boolean isOverLimit() {
+        return open.size() > limits.maxConnections() || (open.size() > FEW && !heap.admitsClient());
     }
 
     void remove(ConnectionGuard connection) {
@@ -90,7 +114,7 @@ public final class OpenConnections {
                 .map(Idle::of)
                 .sorted(Comparator.comparing(Idle::established)
                         .thenComparing(Idle::heardNanos, (a, b) -> Long.signum(a - b)))
-                .limit(Math.max(1, limits.maxConnections() / EVICTED_PART))
+                .limit(Math.max(1, open.size() / EVICTED_PART))
                 .toList();
         if (idle.isEmpty()) {
             refused.incrementAndGet();
@@ -103,7 +127,7 @@ public final class OpenConnections {
 
     private synchronized void evict(List<Idle> idle) {
         // Another event loop may have made room since the caller counted.
-        if (open.size() <= limits.maxConnections()) {
+        if (!isOverLimit()) {
             return;
         }
         for (Idle one : idle) {
@@ -126,7 +150,8 @@ public final class OpenConnections {
 
     /** Whether all together have as many streams as there may be, and one with so many has its share of them. */
     boolean isTooManyStreams(int ofOne) {
-        return streams.get() >= limits.allStreams() && ofOne > limits.allStreams() / Math.max(1, open.size());
+        int max = heap.admitsClient() ? limits.allStreams() : Math.min(limits.allStreams(), streams.get());
+        return streams.get() >= max && ofOne > max / Math.max(1, open.size());
     }
 
     /**
@@ -147,7 +172,7 @@ public final class OpenConnections {
             LOG.warn(
                     "refused a connection, or closed an unused one, at the limit of {}: raise --max-connections, the memory limit or"
                             + " the limit on open files: refused={} closed={}",
-                    limits.maxConnections(),
+                    reachedLimit,
                     refused.getAndSet(0),
                     evicted.getAndSet(0));
         }

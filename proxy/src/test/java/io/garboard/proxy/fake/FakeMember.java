@@ -82,6 +82,11 @@ public final class FakeMember implements Member {
     }
 
     @Override
+    public boolean fallsBehind() {
+        return !unavailability.isEmpty() && !unavailability.equals(EtcdError.NO_LEADER.text());
+    }
+
+    @Override
     public boolean isLearner() {
         return learner;
     }

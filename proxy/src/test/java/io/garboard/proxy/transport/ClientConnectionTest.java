@@ -150,7 +150,6 @@ final class ClientConnectionTest {
         assertThat(connection.isFree(false, () -> reads.add("short"))).isTrue();
         assertThat(connection.isFree(true, () -> reads.add("long"))).isFalse();
         assertThat(connection.hold(LITTLE_BYTES)).isTrue();
-        assertThat(connection.hold(1)).isFalse();
         runLoop();
         assertThat(reads).isEmpty();
         connection.release(LITTLE_BYTES);
@@ -197,5 +196,20 @@ final class ClientConnectionTest {
                 read(client, ownLoop, reads - 1, served);
             });
         }
+    }
+
+    @Test
+    void unsentListsDoNotGetAnothersLargePutRefused() {
+        connection().unsent(5 * ONE_BYTES);
+        assertThat(connection.hold(ONE_BYTES)).isTrue();
+
+        for (int i = 0; i < 3; i++) {
+            assertThat(connection().hold(ONE_BYTES)).isTrue();
+        }
+        ClientConnection small = connection();
+        assertThat(small.hold(LITTLE_BYTES)).isTrue();
+        assertThat(small.hold(1)).isFalse();
+        connection.release(ONE_BYTES);
+        assertThat(connection().hold(ONE_BYTES)).isTrue();
     }
 }

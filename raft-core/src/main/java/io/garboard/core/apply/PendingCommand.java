@@ -21,13 +21,16 @@ public final class PendingCommand implements Proposal {
 
     private final RequestContext context;
     private final Command command;
+    private final boolean urgent;
     private final ResponseCallback<MessageLite> callback;
     private @Nullable Result<? extends MessageLite> result;
     private @Nullable Runnable whenGone;
 
-    private PendingCommand(RequestContext context, Command command, ResponseCallback<MessageLite> callback) {
+    private PendingCommand(
+            RequestContext context, Command command, boolean urgent, ResponseCallback<MessageLite> callback) {
         this.context = context;
         this.command = command;
+        this.urgent = urgent;
         this.callback = callback;
     }
 
@@ -38,8 +41,9 @@ public final class PendingCommand implements Proposal {
      */
     @SuppressWarnings("unchecked") // the kind of the command decides the type of its response
     public static <T extends MessageLite> PendingCommand of(
-            RequestContext context, Command command, ResponseCallback<T> callback) {
-        return new PendingCommand(context, command, (ResponseCallback<MessageLite>) (ResponseCallback<?>) callback);
+            RequestContext context, Command command, boolean urgent, ResponseCallback<T> callback) {
+        return new PendingCommand(
+                context, command, urgent, (ResponseCallback<MessageLite>) (ResponseCallback<?>) callback);
     }
 
     Command command() {
@@ -54,6 +58,11 @@ public final class PendingCommand implements Proposal {
     @Override
     public boolean isAwaited() {
         return !context.isEnded();
+    }
+
+    @Override
+    public boolean isUrgent() {
+        return urgent;
     }
 
     @Override

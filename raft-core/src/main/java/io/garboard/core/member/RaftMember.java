@@ -44,6 +44,7 @@ import io.garboard.core.snapshot.SnapshotIdentity;
 import io.garboard.core.storage.BufferedStorage;
 import io.garboard.core.storage.EngineScrub;
 import io.garboard.core.storage.LocalRows;
+import io.garboard.core.task.HeapBudget;
 import io.garboard.core.wal.MarkerFiles;
 import io.garboard.core.wal.WalIdentity;
 import io.garboard.etcd.rpc.AlarmMember;
@@ -410,6 +411,16 @@ public final class RaftMember implements Member, AutoCloseable {
     @Override
     public String unavailability() {
         return node.unavailability();
+    }
+
+    @Override
+    public boolean fallsBehind() {
+        return node.fallsBehind();
+    }
+
+    @Override
+    public HeapBudget heap() {
+        return state.heap();
     }
 
     @Override

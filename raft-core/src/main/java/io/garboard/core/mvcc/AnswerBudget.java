@@ -1,5 +1,7 @@
 package io.garboard.core.mvcc;
 
+import io.garboard.core.task.HeapBudget;
+import io.garboard.core.task.HeapBudget.Part;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -170,17 +172,28 @@ public final class AnswerBudget {
         private final long sizeBytes;
         private final long reservedBytes;
         private final AtomicLong freeBytes;
+        private final HeapBudget heap;
 
         /** @param sizeBytes the longest answer takes three eighths of it */
         public Pool(long sizeBytes) {
+            this(sizeBytes, HeapBudget.unlimited());
+        }
+
+        public Pool(long sizeBytes, HeapBudget heap) {
+            this.heap = heap;
             this.sizeBytes = sizeBytes;
             this.reservedBytes = sizeBytes / 4;
             this.freeBytes = new AtomicLong(sizeBytes);
+            heap.charge(Part.REQUESTS, this::takenBytes);
         }
 
         /** Takes more for an answer that has taken {@code takenBytes} already; returns whether there is room. */
         private boolean take(long takenBytes, long moreBytes) {
             long grownBytes = takenBytes + moreBytes;
+            // One response at a time can always have a value of any size.
+            if (grownBytes > SHORT_BYTES && takenBytes() > SHORT_BYTES && moreBytes > heap.freeBytes()) {
+                return false;
+            }
             long toLeaveBytes = grownBytes <= SHORT_BYTES ? 0 : reservedBytes + grownBytes;
             long free = freeBytes.get();
             while (free - moreBytes >= toLeaveBytes) {

@@ -9,6 +9,7 @@ import io.garboard.core.mvcc.KeyEntry.RevisionList;
  *
  * @param recent whether it was created, or created again, after a given revision
  * @param rowBytes its latest version, also if the key is deleted and not compacted yet. Older ones are taken to be as large
+ * @param recentVersions how many of its versions were written after that revision
  * @param heapBytes its part of the index
  * @param historyHeapBytes the part of that which its further revisions take
  */
@@ -18,6 +19,7 @@ public record KeyUsage(
         boolean recent,
         long rowBytes,
         long olderVersions,
+        long recentVersions,
         long heapBytes,
         long historyHeapBytes) {
 
@@ -28,10 +30,14 @@ public record KeyUsage(
         long[] list = entry.revisions();
         int count = RevisionList.count(list);
         long puts = 0;
+        long recentPuts = 0;
         boolean recent = false;
         for (int i = 0; i < count; i++) {
             recent |= RevisionList.main(list, i) > sinceRevision && (i == 0 || RevisionList.isTombstone(list, i - 1));
-            puts += RevisionList.isTombstone(list, i) ? 0 : 1;
+            if (!RevisionList.isTombstone(list, i)) {
+                puts++;
+                recentPuts += RevisionList.main(list, i) > sinceRevision ? 1 : 0;
+            }
         }
         return new KeyUsage(
                 UnsafeByteOperations.unsafeWrap(entry.key()),
@@ -39,6 +45,7 @@ public record KeyUsage(
                 recent,
                 puts == 0 ? 0 : entry.rowBytes(),
                 Math.max(0, puts - 1),
+                recentPuts,
                 entry.heapBytes(),
                 count > 1 ? (long) Long.BYTES * (list.length - FIRST_LIST_LENGTH) : 0);
     }

@@ -22,6 +22,7 @@ import io.garboard.etcd.wire.TxnResponse;
 import io.garboard.spi.storage.StateMachineStorage;
 import io.garboard.spi.storage.StorageException;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
@@ -55,6 +56,7 @@ public final class MvccStore {
     private final HashKv hashes;
     private final StoredHistory history;
     private final boolean hasReadAllRows;
+    private final AtomicInteger replacements = new AtomicInteger();
     /** The compacted revision as the apply loop sees it; readers see it from the end of the batch on. */
     private long compactedRevision;
 
@@ -106,6 +108,12 @@ public final class MvccStore {
         compactedRevision = loaded.compactedRevision();
         index.replace(loaded.index());
         writer.countUsage(writer.usage().prefixes());
+        replacements.incrementAndGet();
+    }
+
+    /** How often {@link #replace} has been called. */
+    public int replacements() {
+        return replacements.get();
     }
 
     /** Whether every row was read, and found undamaged, when the key space was opened. */

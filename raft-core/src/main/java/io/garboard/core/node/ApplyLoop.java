@@ -232,7 +232,7 @@ final class ApplyLoop {
         state.appliedIndex = batch.get(batch.size() - 1).index();
         state.addApplied(bytes, proposals);
         state.durableIndex = stateMachine.durableIndex();
-        if (configured || state.waitsForRoom) {
+        if (configured || state.waitsForRoom || state.backlogged) {
             wakeRaftLoop.run();
         }
         if (lastReplayedIndex > 0 && state.appliedIndex >= lastReplayedIndex) {

@@ -16,6 +16,9 @@ final class Availability {
     private final WalWriter wal;
     private long leaderlessTicks;
 
+    /** As of half an election timeout into the current fsync. Shared storage does not stall for all members at the same instant. */
+    private long commitIndexAtStall;
+
     Availability(NodeConfig config, NodeState state, RaftCore core, WalWriter wal) {
         this.electionTicks = config.electionTicks();
         this.state = state;
@@ -42,10 +45,26 @@ final class Availability {
                 LOG.info("the stalled WAL fsync has returned");
             }
         }
+        if (wal.fsyncTicks() < electionTicks / 2) {
+            commitIndexAtStall = core.commitIndex();
+        }
+        boolean behind = state.applyStalled || (stalled && mayBeOutpaced());
+        if (behind != state.fallsBehind) {
+            state.fallsBehind = behind;
+        }
         String reason = reason();
         if (!reason.equals(state.unavailability)) {
             state.unavailability = reason;
         }
+    }
+
+    /** Whether the others commit without this member, or it would not learn that they do. */
+    private boolean mayBeOutpaced() {
+        return core.commitIndex() > commitIndexAtStall
+                || !core.hasFreshLeader()
+                || state.walFull
+                || state.takesSnapshot
+                || wal.holdsMessages();
     }
 
     private String reason() {
@@ -61,9 +80,10 @@ final class Availability {
 
     /**
      * Whether a follower should stop answering heartbeats, so that its leader neither counts on it nor resends entries. This comes
-     * late enough for the requests that it had accepted to finish.
+     * late enough for the requests that it had accepted to finish. Only a minority can lack a committed entry, so the leader
+     * keeps its quorum.
      */
     boolean withdraws() {
-        return wal.fsyncTicks() >= 3L * electionTicks;
+        return wal.fsyncTicks() >= 3L * electionTicks && state.fallsBehind && core.commitIndex() > core.durableIndex();
     }
 }

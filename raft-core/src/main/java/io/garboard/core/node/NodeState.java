@@ -52,6 +52,9 @@ final class NodeState {
     /** It gives out nothing until the apply loop has made room. */
     volatile boolean waitsForRoom;
 
+    /** Proposals wait for earlier ones to be applied. */
+    volatile boolean backlogged;
+
     /** The disk has lost entries that the other members have. */
     volatile boolean lacksEntries;
 
@@ -72,6 +75,9 @@ final class NodeState {
     volatile boolean walFull;
 
     volatile boolean walStalled;
+
+    /** A stall may keep it from applying what the others commit. */
+    volatile boolean fallsBehind;
 
     /** A moving average of the fsyncs that ran off the raft loop, or the age of the current one if that is more. */
     volatile long fsyncNanos;

@@ -24,6 +24,11 @@ public interface Proposal {
         return true;
     }
 
+    /** Whether it passes the others that are queued. */
+    default boolean isUrgent() {
+        return false;
+    }
+
     /** The length of what {@link #encode} writes. Called more than once, so remember it. */
     int encodedSize();
 

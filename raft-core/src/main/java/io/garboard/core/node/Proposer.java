@@ -32,6 +32,12 @@ final class Proposer {
     /** Groups on their way to the leader at a time: while they are, the next gathers. */
     private static final int SENT_MAX = 4;
 
+    /** Nothing can overtake within the log, so a backlog beyond this stays in the queue, where urgent commands pass it. */
+    private static final long BACKLOG_BYTES = 4 << 20;
+
+    /** Further urgent commands queue with the others. */
+    private static final NodeConfig.Limits.Bound URGENT = new NodeConfig.Limits.Bound(4096, 2 << 20);
+
     private static final Proposal[] NO_PROPOSALS = {};
 
     private final NodeConfig config;
@@ -41,10 +47,9 @@ final class Proposer {
     private final long incarnation;
     private long sequence;
 
-    private final BoundedQueue<Proposal> commands;
-    private final BoundedQueue<Proposal> changes = new BoundedQueue<>(QUEUED_CHANGES);
-    /** Of what is in the two queues. */
-    private final AtomicLong queuedBytes = new AtomicLong();
+    private final ProposalQueue commands;
+    private final ProposalQueue urgent = new ProposalQueue(URGENT.count());
+    private final ProposalQueue changes = new ProposalQueue(QUEUED_CHANGES);
 
     private final AtomicLong refusedCount = new AtomicLong();
     private final AtomicLong failedCount = new AtomicLong();
@@ -55,7 +60,13 @@ final class Proposer {
     private final UncommittedEntries uncommitted;
     private List<Message> outgoing = new ArrayList<>();
 
+    private int gatheredBytes;
+
+    /** Proposed since ordinary commands last had a turn. */
+    private long urgentBytesAhead;
+
     private long ticks;
+    private long ticksUrgentStuck;
     private long ticksCommandsStuck;
     private long ticksChangesStuck;
 
@@ -64,7 +75,7 @@ final class Proposer {
         this.state = state;
         this.core = core;
         this.timeoutCause = timeoutCause;
-        this.commands = new BoundedQueue<>(config.limits().queued().count());
+        this.commands = new ProposalQueue(config.limits().queued().count());
         this.forwarded = new ForwardedProposals(config, core, answer -> outgoing.add(answer));
         this.uncommitted = new UncommittedEntries(config.limits(), core);
         this.incarnation = random.nextLong();
@@ -78,30 +89,26 @@ final class Proposer {
         NodeConfig.Limits limits = config.limits();
         long applied = state.appliedIndex;
         if (state.commitIndex - applied > limits.unapplied().count()
-                || state.unappliedBytes() > limits.unapplied().bytes()
-                || queuedBytes.get() > limits.queued().bytes()) {
+                || state.unappliedBytes() > limits.unapplied().bytes()) {
             return refuse(command, EtcdError.TOO_MANY_REQUESTS);
         }
-        return offer(command, commands);
+        if (command.isUrgent() && !state.applyStalled && urgent.offer(command, URGENT.bytes()) == null) {
+            return true;
+        }
+        // In a cluster, a burst also has to wait for replication.
+        long replicationBytes =
+                state.membership.voters().size() > 1 ? Math.min(limits.queued().bytes(), limits.uncommittedBytes()) : 0;
+        return offer(command, commands, limits.queued().bytes() + replicationBytes);
     }
 
     /** The same for a change of membership. */
     boolean offerChange(Proposal change) {
-        return offer(change, changes);
+        return offer(change, changes, Long.MAX_VALUE);
     }
 
-    private boolean offer(Proposal proposal, BoundedQueue<Proposal> queue) {
-        if (state.applyStalled) {
-            return refuse(proposal, EtcdError.TIMEOUT_APPLY_TOO_SLOW);
-        }
-        int bytes = proposal.encodedSize();
-        queuedBytes.addAndGet(bytes);
-        EtcdError refusal = queue.offer(proposal);
-        if (refusal != null) {
-            queuedBytes.addAndGet(-bytes);
-            return refuse(proposal, refusal);
-        }
-        return true;
+    private boolean offer(Proposal proposal, ProposalQueue queue, long bytesMax) {
+        EtcdError refusal = state.applyStalled ? EtcdError.TIMEOUT_APPLY_TOO_SLOW : queue.offer(proposal, bytesMax);
+        return refusal == null || refuse(proposal, refusal);
     }
 
     private boolean refuse(Proposal proposal, EtcdError error) {
@@ -112,7 +119,7 @@ final class Proposer {
 
     /** Proposals without an outcome yet. */
     long pendingCount() {
-        long accepted = commands.accepted() + changes.accepted();
+        long accepted = commands.accepted() + urgent.accepted() + changes.accepted();
         return Math.max(0, accepted - state.completedProposals - failedCount.get());
     }
 
@@ -127,9 +134,35 @@ final class Proposer {
         return !outgoing.isEmpty()
                 || hasForwarded(EntryType.NORMAL)
                 || hasForwarded(EntryType.CONFIG)
-                || (!commands.isEmpty() && mayPropose(EntryType.NORMAL))
+                || hasCommands()
                 || (!changes.isEmpty() && mayPropose(EntryType.CONFIG))
                 || nextDropped() != null;
+    }
+
+    private boolean hasCommands() {
+        return (hasUrgent() || hasOrdinary()) && mayPropose(EntryType.NORMAL);
+    }
+
+    /** A flood of urgent commands must not keep the others out by filling the backlog. */
+    private boolean hasUrgent() {
+        return !urgent.isEmpty() && (urgentBytesAhead < URGENT.bytes() || !isBacklogged());
+    }
+
+    private boolean hasOrdinary() {
+        return !commands.isEmpty() && !isBacklogged();
+    }
+
+    private boolean isBacklogged() {
+        boolean backlogged = backlogBytes() >= BACKLOG_BYTES;
+        if (state.backlogged != backlogged) {
+            state.backlogged = backlogged;
+        }
+        // The apply loop may have finished before it saw the flag.
+        return backlogged && backlogBytes() >= BACKLOG_BYTES;
+    }
+
+    private long backlogBytes() {
+        return inflight.bytes() + state.unappliedBytes();
     }
 
     private boolean hasForwarded(EntryType type) {
@@ -165,15 +198,14 @@ final class Proposer {
             inflight.removeDropped();
             proposeAgain(group);
         }
-        if (!commands.isEmpty() && mayPropose(EntryType.NORMAL)) {
+        if (hasCommands()) {
             proposeCommands();
         }
         if (hasForwarded(EntryType.CONFIG)) {
             append(EntryType.CONFIG, forwarded.next(EntryType.CONFIG));
         }
         while (!changes.isEmpty() && mayPropose(EntryType.CONFIG)) {
-            Proposal change = Objects.requireNonNull(changes.poll());
-            queuedBytes.addAndGet(-change.encodedSize());
+            Proposal change = Objects.requireNonNull(changes.take());
             if (begins(change)) {
                 propose(EntryType.CONFIG, ticks, change.encodedSize(), List.of(change));
             }
@@ -196,28 +228,39 @@ final class Proposer {
         }
     }
 
-    /** As many of the commands that wait as fit into one entry. */
+    /** As many of the commands that wait as fit into one entry. Urgent ones come first, and get half of it if others wait. */
     private void proposeCommands() {
         NodeConfig.Limits.Bound batch = config.limits().batch();
-        int bytes = 0;
-        long unqueuedBytes = 0;
-        for (Proposal next = commands.peek(); next != null && gathered.size() < batch.count(); next = commands.peek()) {
-            int size = ProposalGroup.sizeOf(next);
-            if (bytes + (long) size > batch.bytes() && !gathered.isEmpty()) {
-                break;
-            }
-            commands.poll();
-            unqueuedBytes += next.encodedSize();
-            if (begins(next)) {
-                bytes += size;
-                gathered.add(next);
-            }
+        boolean backlogged = isBacklogged();
+        int shares = hasOrdinary() ? 2 : 1;
+        gatheredBytes = 0;
+        gather(urgent, batch.count() / shares, batch.bytes() / shares);
+        urgentBytesAhead = backlogged ? urgentBytesAhead + gatheredBytes : 0;
+        if (!backlogged) {
+            gather(commands, batch.count(), batch.bytes());
+            ticksCommandsStuck = 0;
         }
-        queuedBytes.addAndGet(-unqueuedBytes);
+        ticksUrgentStuck = 0;
         if (!gathered.isEmpty()) {
             List<Proposal> proposals = Arrays.asList(gathered.toArray(NO_PROPOSALS));
             gathered.clear();
-            propose(EntryType.NORMAL, ticks, bytes, proposals);
+            propose(EntryType.NORMAL, ticks, gatheredBytes, proposals);
+        }
+    }
+
+    /** Takes at least one command, however large. */
+    private void gather(ProposalQueue queue, int countMax, long bytesMax) {
+        int before = gathered.size();
+        for (Proposal next = queue.peek(); next != null && gathered.size() < countMax; next = queue.peek()) {
+            int size = ProposalGroup.sizeOf(next);
+            if (gatheredBytes + (long) size > bytesMax && gathered.size() > before) {
+                break;
+            }
+            queue.take();
+            if (begins(next)) {
+                gatheredBytes += size;
+                gathered.add(next);
+            }
         }
     }
 
@@ -324,6 +367,7 @@ final class Proposer {
         ticks++;
         forwarded.tick();
         if (state.applyStalled) {
+            failQueued(urgent, EtcdError.TIMEOUT_APPLY_TOO_SLOW);
             failQueued(commands, EtcdError.TIMEOUT_APPLY_TOO_SLOW);
             failQueued(changes, EtcdError.TIMEOUT_APPLY_TOO_SLOW);
             inflight.failAll(EtcdError.TIMEOUT_APPLY_TOO_SLOW);
@@ -332,13 +376,16 @@ final class Proposer {
             long waitedNanos = (ticks - group.tick()) * config.tickNanos();
             return timeoutCause.of(waitedNanos, nowNanos);
         });
-        ticksCommandsStuck = failIfStuck(EntryType.NORMAL, commands, ticksCommandsStuck, nowNanos);
-        ticksChangesStuck = failIfStuck(EntryType.CONFIG, changes, ticksChangesStuck, nowNanos);
+        boolean isOpen = mayPropose(EntryType.NORMAL);
+        ticksUrgentStuck = failIfStuck(isOpen && (urgent.isEmpty() || hasUrgent()), urgent, ticksUrgentStuck, nowNanos);
+        ticksCommandsStuck =
+                failIfStuck(isOpen && (commands.isEmpty() || hasOrdinary()), commands, ticksCommandsStuck, nowNanos);
+        ticksChangesStuck = failIfStuck(mayPropose(EntryType.CONFIG), changes, ticksChangesStuck, nowNanos);
     }
 
-    /** Returns for how long nothing of this type could be proposed; what waits fails once a request may take no longer. */
-    private long failIfStuck(EntryType type, BoundedQueue<Proposal> queue, long ticksBefore, long nowNanos) {
-        if (mayPropose(type)) {
+    /** Returns for how long nothing of a queue could be proposed; what waits fails once a request may take no longer. */
+    private long failIfStuck(boolean moves, ProposalQueue queue, long ticksBefore, long nowNanos) {
+        if (moves) {
             return 0;
         }
         if (ticksBefore >= config.requestTicks()) {
@@ -348,15 +395,17 @@ final class Proposer {
         return ticksBefore + 1;
     }
 
-    private void failQueued(BoundedQueue<Proposal> queue, EtcdError error) {
+    private void failQueued(ProposalQueue queue, EtcdError error) {
         for (Proposal next = queue.take(); next != null; next = queue.take()) {
-            queuedBytes.addAndGet(-next.encodedSize());
+
             fail(next, error);
         }
     }
 
     /** Takes no more, and ends what waits for the raft loop. */
     void close() {
+        urgent.close();
+        failQueued(urgent, EtcdError.STOPPED);
         commands.close();
         failQueued(commands, EtcdError.STOPPED);
         changes.close();

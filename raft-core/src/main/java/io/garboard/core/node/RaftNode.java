@@ -224,6 +224,11 @@ public final class RaftNode implements Node {
         return state.unavailability;
     }
 
+    /** Whether a stall may keep this member from applying what the others commit. */
+    public boolean fallsBehind() {
+        return state.fallsBehind;
+    }
+
     /** Whether a WAL fsync has been running for an election timeout. */
     public boolean isWalStalled() {
         return state.walStalled;

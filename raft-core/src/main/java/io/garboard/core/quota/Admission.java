@@ -27,6 +27,21 @@ public final class Admission {
 
     private Admission() {}
 
+    /** Whether the command does nothing but keep a control plane alive: a heartbeat, an API server's lease or its claim to a compaction. */
+    public static boolean isHeartbeat(Command command, KubernetesPrefixes kubernetes) {
+        if (command.hasLeaseGrant()) {
+            return command.getLeaseGrant().getTTL() <= ENDPOINT_TTL_SECONDS_MAX;
+        }
+        return !Writes.anyPut(command, (put, guarded) -> !isHeartbeat(put.getKey(), guarded, kubernetes))
+                && Writes.anyPut(command, (put, guarded) -> true);
+    }
+
+    private static boolean isHeartbeat(ByteString key, boolean update, KubernetesPrefixes kubernetes) {
+        return kubernetes.contains(key)
+                ? Scope.of(kubernetes.parse(key), update).isVital(update)
+                : key.equals(KubernetesPrefixes.COMPACTION_KEY);
+    }
+
     /** For a put, transaction or lease grant. */
     public static boolean refuses(Budget budget, Command command, KubernetesPrefixes kubernetes, Keys keys) {
         if (command.hasLeaseGrant()) {

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** Finds the scopes whose growth stands out between two samples. A pure function. */
+/** Finds the scopes whose growth stands out. A pure function. */
 final class Blame {
 
     /** Bounds the alarm's size, and the work for each write. */
@@ -20,18 +20,19 @@ final class Blame {
                 Comparator.comparingLong(Growth::bytes).thenComparing(Growth::toString);
 
         int depth() {
-            return scope.isControlPlane() ? 0 : scope.namespace().isEmpty() ? 1 : 2;
+            return scope.depth();
         }
     }
 
     private Blame() {}
 
     /** The known offenders and the new ones. A new one has grown by {@code offenceBytes}, and by a third of all unblamed growth. */
-    static List<Offender> extend(List<Offender> known, Usage baseline, Usage now, long offenceBytes) {
+    static List<Offender> extend(
+            List<Offender> known, Map<Scope, Long> byKeys, Map<Scope, Long> byUpdates, Usage now, long offenceBytes) {
         List<Offender> offenders = new ArrayList<>(known);
         while (offenders.size() < OFFENDERS_MAX) {
-            List<Growth> growth = unblamedGrowth(offenders, baseline, now, false);
-            growth.addAll(unblamedGrowth(offenders, baseline, now, true));
+            List<Growth> growth = unblamedGrowth(offenders, byKeys, false);
+            growth.addAll(unblamedGrowth(offenders, byUpdates, true));
             long totalBytes = growth.stream()
                     .filter(each -> each.scope.parent(each.updates) == null)
                     .mapToLong(Growth::bytes)
@@ -62,7 +63,7 @@ final class Blame {
     }
 
     /** Each scope's growth, less that of the offenders within it. */
-    private static List<Growth> unblamedGrowth(List<Offender> offenders, Usage baseline, Usage now, boolean updates) {
+    private static List<Growth> unblamedGrowth(List<Offender> offenders, Map<Scope, Long> grown, boolean updates) {
         List<Scope> stopped = offenders.stream()
                 .filter(offender -> offender.getUpdates() || !updates)
                 .map(Scope::of)
@@ -71,15 +72,15 @@ final class Blame {
         Map<Scope, Long> blamed = new HashMap<>();
         for (Scope scope : stopped) {
             if (stopped.stream().noneMatch(wider -> !wider.equals(scope) && wider.covers(scope, updates))) {
-                long bytes = now.bytes(scope, updates) - baseline.bytes(scope, updates);
+                long bytes = grown.getOrDefault(scope, 0L);
                 for (Scope wider = scope.parent(updates); wider != null; wider = wider.parent(updates)) {
                     blamed.merge(wider, bytes, Long::sum);
                 }
             }
         }
         List<Growth> growth = new ArrayList<>();
-        for (Scope scope : now.scopes(updates)) {
-            long bytes = now.bytes(scope, updates) - baseline.bytes(scope, updates) - blamed.getOrDefault(scope, 0L);
+        for (Scope scope : grown.keySet()) {
+            long bytes = grown.getOrDefault(scope, 0L) - blamed.getOrDefault(scope, 0L);
             if (bytes > 0 && stopped.stream().noneMatch(wider -> wider.covers(scope, updates))) {
                 growth.add(new Growth(scope, updates, bytes));
             }

@@ -10,6 +10,7 @@ import java.util.List;
  *
  * @param prefix the keys that it counts; empty for all
  * @param reclaimableBytes the part of the use that compaction will free: deleted keys, and the offenders' history
+ * @param expectedBytes what the usual writes will add before the next compaction; new keys must leave room for it
  */
 public record Budget(
         Cause cause,
@@ -17,11 +18,12 @@ public record Budget(
         Limits limits,
         long usedBytes,
         long reclaimableBytes,
+        long expectedBytes,
         List<Offender> offenders) {
 
     /** Whether everyone's new keys, or everyone's updates, are refused. */
     public boolean isExhausted(boolean update) {
         long chargedBytes = usedBytes - Math.min(reclaimableBytes, limits.reclaimableMax());
-        return chargedBytes >= (update ? limits.updateCeiling() : limits.createCeiling());
+        return chargedBytes >= (update ? limits.updateCeiling() : limits.createCeiling() - expectedBytes);
     }
 }

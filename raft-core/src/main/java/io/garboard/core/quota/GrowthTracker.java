@@ -1,27 +1,47 @@
 package io.garboard.core.quota;
 
 import io.garboard.core.command.Offender;
+import io.garboard.core.quota.Usage.Measure;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures one budget's growth against a baseline. The baseline is taken near the limit, and again whenever a compaction or a
- * deletion leaves the use below the limit. Confined to one thread.
+ * Finds the scopes that have grown within one budget. Live keys are compared with a {@link Baseline}, which is taken when the use
+ * first peaks near the limit. History and deleted keys count only as far as they exceed the usual {@link WriteRates}.
+ * Confined to one thread.
  */
 public final class GrowthTracker {
 
-    /** The outcome of a review, with the readings that it was made from. Immutable. */
+    /** Without compactions, periods are a little longer than kube-apiserver's. */
+    private static final long PERIOD_NANOS_MAX = TimeUnit.MINUTES.toNanos(6);
+
+    private static final int PEAKS_MAX = 12;
+
+    /**
+     * The outcome of a review, with the readings that it was made from. Immutable.
+     *
+     * @param expectedBytes the garbage that the usual writes will add before the next compaction
+     */
     public record Review(
             Limits limits,
             long usedBytes,
             boolean exceeded,
             long compactRevision,
+            long periodStartNanos,
             long reclaimableBytes,
+            long expectedBytes,
             List<Offender> offenders) {
 
+        /** Stale from the start. */
         public static Review none(Limits limits) {
-            return new Review(limits, 0, false, 0, 0, List.of());
+            return new Review(limits, 0, false, Long.MIN_VALUE, 0, 0, 0, List.of());
         }
 
         /** The use at which writes must wait for the next review. */
@@ -36,51 +56,143 @@ public final class GrowthTracker {
             return usedNow >= nextBytes() || (exceededNow && !exceeded);
         }
 
-        /** Whether space may have been freed since. */
-        public boolean isStale(long usedNow, long compactRevisionNow) {
-            return usedBytes >= limits.watchBytes()
-                    && (usedNow <= usedBytes - limits.stepBytes() || compactRevisionNow != compactRevision);
+        /** Whether the next review should run, while writes go on. */
+        public boolean isStale(long usedNow, long compactRevisionNow, long nowNanos) {
+            return Math.abs(usedNow - usedBytes) >= limits.stepBytes() * (usedBytes < limits.watchBytes() ? 2 : 1)
+                    || endsPeriod(compactRevisionNow, nowNanos);
+        }
+
+        private boolean endsPeriod(long compactRevisionNow, long nowNanos) {
+            return compactRevisionNow != compactRevision || nowNanos - periodStartNanos >= PERIOD_NANOS_MAX;
         }
     }
 
     private final Limits limits;
     private final LongFunction<Usage> sampler;
+    private final WriteRates churn;
+    private final WriteRates updates;
+
+    /** The offenders of the last two periods, with the period in which each was last seen. */
+    private final Map<Offender, Long> recentOffenders = new HashMap<>();
+
+    /** The most garbage in each of the last periods. The zeros keep one incident from being the median. */
+    private final Deque<Long> garbagePeaks = new ArrayDeque<>(List.of(0L, 0L));
 
     private Review last;
-    private @Nullable Usage baseline;
-    private long baselineBytes;
+    private @Nullable Baseline baseline;
+    private long period;
+    private long periodStartRevision;
 
-    /** The sampler gets the revision after which a key counts as recent. */
-    public GrowthTracker(Limits limits, LongFunction<Usage> sampler) {
+    /** Up to this period there is nothing to compare with, so every write rate counts as usual. */
+    private long lastTrustedPeriod;
+
+    private long garbagePeak;
+
+    /** The sampler gets the revision after which a write counts as recent. */
+    public GrowthTracker(Limits limits, boolean startsEmpty, LongFunction<Usage> sampler) {
+        this.lastTrustedPeriod = startsEmpty ? -1 : 0;
         this.limits = limits;
         this.sampler = sampler;
+        this.churn = new WriteRates(1 + limits.limit() / 1024);
+        this.updates = new WriteRates(1 + limits.limit() / 1024);
         this.last = Review.none(limits);
     }
 
     /** Releases the known offenders that have shrunk, and adds new ones if the budget is exceeded. */
-    public Review review(long usedBytes, boolean exceeded, long compactRevision, List<Offender> known) {
-        if (usedBytes < limits.watchBytes()) {
-            baseline = null;
-            last = new Review(limits, usedBytes, exceeded, compactRevision, 0, List.of());
-            return last;
+    public Review review(long usedBytes, boolean exceeded, long compactRevision, long nowNanos, List<Offender> known) {
+        if (period == 0 && compactRevision > 0) {
+            // What is left of the history may not show the usual rates, and the first period is only a part of one.
+            lastTrustedPeriod = 2;
         }
-        Usage before = baseline;
-        Usage now = sampler.apply(before == null ? Long.MAX_VALUE : before.revision());
-        if (before == null || (usedBytes < limits.limit() && last.isStale(usedBytes, compactRevision))) {
-            before = now;
-            baseline = now;
-            baselineBytes = usedBytes - Math.min(reclaimableBytes(now, known), limits.reclaimableMax());
-        }
-        before.lowerTo(now);
+        Usage now = sampler.apply(periodStartRevision);
+        known.forEach(offender -> recentOffenders.put(offender, period));
+        boolean endsPeriod = last.endsPeriod(compactRevision, nowNanos);
+        observe(now, churn, false);
+        observe(now, updates, true);
+        garbagePeak = Math.max(garbagePeak, now.garbageBytes());
+        long expectedBytes = Math.max(0, usualGarbagePeak() - now.garbageBytes());
+        followBaseline(now, usedBytes + expectedBytes);
 
         List<Offender> offenders = known.stream()
-                .filter(offender -> now.bytes(Scope.of(offender), offender.getUpdates()) >= offender.getReleaseBytes())
+                .filter(offender -> usedBytes >= limits.watchBytes()
+                        && now.bytes(Scope.of(offender), offender.getUpdates()) >= offender.getReleaseBytes())
                 .toList();
-        if (exceeded && usedBytes >= limits.limit() - limits.stepBytes()) {
-            offenders = Blame.extend(offenders, before, now, limits.offenceBytes(baselineBytes));
+        Baseline before = baseline;
+        if (before != null && exceeded && usedBytes >= limits.limit() - limits.stepBytes()) {
+            long chargedBytes = usedBytes - Math.min(reclaimableBytes(now, offenders), limits.reclaimableMax());
+            offenders = Blame.extend(
+                    offenders, keyGrowth(before, now), historyGrowth(now), now, limits.offenceBytes(chargedBytes));
+            offenders.forEach(offender -> recentOffenders.put(offender, period));
         }
-        last = new Review(limits, usedBytes, exceeded, compactRevision, reclaimableBytes(now, offenders), offenders);
+        if (endsPeriod) {
+            endPeriod(now);
+        }
+        last = new Review(
+                limits,
+                usedBytes,
+                exceeded,
+                compactRevision,
+                endsPeriod ? nowNanos : last.periodStartNanos,
+                reclaimableBytes(now, offenders),
+                expectedBytes,
+                offenders);
         return last;
+    }
+
+    private void observe(Usage now, WriteRates rates, boolean ofUpdates) {
+        rates.observe(now.sums(Measure.recent(ofUpdates)));
+        if (period <= lastTrustedPeriod) {
+            rates.trust(hasOffended(ofUpdates));
+        }
+    }
+
+    private void endPeriod(Usage now) {
+        churn.endPeriod(hasOffended(false));
+        updates.endPeriod(hasOffended(true));
+        recentOffenders.values().removeIf(seen -> seen < period);
+        garbagePeaks.add(garbagePeak);
+        if (garbagePeaks.size() > PEAKS_MAX) {
+            garbagePeaks.remove();
+        }
+        garbagePeak = 0;
+        periodStartRevision = now.revision();
+        period++;
+    }
+
+    private Predicate<Scope> hasOffended(boolean byUpdates) {
+        List<Scope> scopes = recentOffenders.keySet().stream()
+                .filter(offender -> offender.getUpdates() == byUpdates)
+                .map(Scope::of)
+                .toList();
+        return scope -> scopes.stream().anyMatch(offender -> offender.covers(scope, byUpdates));
+    }
+
+    private long usualGarbagePeak() {
+        return garbagePeaks.stream().sorted().toList().get((garbagePeaks.size() - 1) / 2);
+    }
+
+    private void followBaseline(Usage now, long peakBytes) {
+        if (peakBytes < limits.watchBytes()) {
+            baseline = null;
+        } else if (baseline == null) {
+            baseline = new Baseline(now, limits.stepBytes());
+        } else {
+            baseline.follow(now);
+        }
+    }
+
+    private Map<Scope, Long> keyGrowth(Baseline before, Usage now) {
+        Map<Scope, Long> growth = now.keyBytes();
+        growth.replaceAll((scope, unused) -> now.bytes(Measure.LIVE, scope)
+                + Math.min(now.bytes(Measure.DELETED, scope), churn.excessBytes(scope))
+                - before.bytes(scope));
+        return growth;
+    }
+
+    private Map<Scope, Long> historyGrowth(Usage now) {
+        Map<Scope, Long> growth = new HashMap<>(now.sums(Measure.REWRITTEN));
+        growth.replaceAll((scope, bytes) -> Math.min(bytes, updates.excessBytes(scope)));
+        return growth;
     }
 
     private static long reclaimableBytes(Usage now, List<Offender> offenders) {
@@ -89,7 +201,7 @@ public final class GrowthTracker {
                 + scopes.stream()
                         .filter(scope ->
                                 scopes.stream().noneMatch(wider -> !wider.equals(scope) && wider.covers(scope, true)))
-                        .mapToLong(scope -> now.historyBytes(scope))
+                        .mapToLong(scope -> now.bytes(Measure.HISTORY, scope))
                         .sum();
     }
 }

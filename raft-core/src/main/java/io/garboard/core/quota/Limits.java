@@ -1,5 +1,7 @@
 package io.garboard.core.quota;
 
+import io.garboard.core.task.HeapBudget;
+
 /**
  * The thresholds of one budget, in bytes.
  *
@@ -27,8 +29,9 @@ public record Limits(long limit, long createCeiling, long updateCeiling, long cl
     }
 
     /** An offender is stopped while there is room for a second copy of the index: a snapshot's, or the tombstones of all keys. */
-    public static Limits ofHeap(long usableBytes) {
-        return new Limits(usableBytes / 3, usableBytes / 16 * 11, usableBytes / 4 * 3, usableBytes / 16 * 13, 0);
+    public static Limits ofHeap(HeapBudget heap) {
+        return new Limits(
+                heap.usableBytes() / 3, heap.newKeysCeiling(), heap.updatesCeiling(), heap.cleanupCeiling(), 0);
     }
 
     /** From here on growth is measured. */
@@ -42,7 +45,7 @@ public record Limits(long limit, long createCeiling, long updateCeiling, long cl
     }
 
     /** The least growth that is blamed: most of the way from {@link #watchBytes} to the limit, or half of the room left. */
-    long offenceBytes(long baselineBytes) {
-        return Math.max(Math.max(1, limit / 64), Math.min(limit / 12, (createCeiling - baselineBytes) / 2));
+    long offenceBytes(long usedBytes) {
+        return Math.max(Math.max(1, limit / 64), Math.min(limit / 12, (createCeiling - usedBytes) / 2));
     }
 }

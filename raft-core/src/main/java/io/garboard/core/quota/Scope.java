@@ -84,4 +84,8 @@ record Scope(String controlPlane, String resource, String namespace, String name
     boolean isControlPlane() {
         return resource.isEmpty();
     }
+
+    int depth() {
+        return isControlPlane() ? 0 : namespace.isEmpty() ? 1 : 2;
+    }
 }

@@ -5,9 +5,9 @@ import io.garboard.core.mvcc.KeyUsage;
 import io.garboard.core.service.KubernetesKey;
 import io.garboard.core.service.KubernetesPrefixes;
 import io.garboard.core.service.WriteRefusal.Cause;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,29 +16,56 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Usage {
 
-    private static final int SCOPES_MAX = 4096;
+    private static final int SCOPES_MAX = 1024;
 
-    /** Deleting a Pod takes up to so many updates. */
-    private static final int DELETION_VERSIONS = 4;
+    /** Starting or deleting a Pod takes up to so many updates. */
+    private static final int LIFECYCLE_VERSIONS = 4;
+
+    enum Measure {
+        /** The latest versions of live keys. */
+        LIVE(false),
+        /** All versions of deleted keys. */
+        DELETED(false),
+        /** The part of that which was also created recently. Deleting an old object is no growth. */
+        RECENTLY_CHURNED(false),
+        /** The older versions of live keys. */
+        HISTORY(true),
+        /** The history that can be blamed. Wide scopes lack that of keys with few versions, which a cleanup leaves everywhere. */
+        REWRITTEN(true),
+        /** What recent updates of live keys have added, except for a new key's first few. */
+        RECENTLY_UPDATED(true);
+
+        private final boolean updates;
+
+        Measure(boolean updates) {
+            this.updates = updates;
+        }
+
+        /** The recent writes that leave garbage. */
+        static Measure recent(boolean updates) {
+            return updates ? RECENTLY_UPDATED : RECENTLY_CHURNED;
+        }
+    }
 
     private final Cause cause;
     private final KubernetesPrefixes kubernetes;
     private final long revision;
     private final long smallBytes;
-    private final Map<Scope, Long> keyBytes = new HashMap<>();
-    private final Map<Scope, Long> historyBytes = new HashMap<>();
-    /** The history that can be blamed. Wide scopes lack that of keys with few versions, which a cleanup leaves everywhere. */
-    private final Map<Scope, Long> rewrittenBytes = new HashMap<>();
+    private final Map<Measure, Map<Scope, Long>> sums = new EnumMap<>(Measure.class);
 
     private int scopesMax = SCOPES_MAX;
     private long deletedBytes;
+    private long historyBytes;
     private String controlPlane = "";
     private boolean shared;
 
     // The keys of one directory are added up before their scopes are looked up.
     private @Nullable KubernetesKey run;
     private ByteString runDirectory = ByteString.EMPTY;
-    private long runKeyBytes;
+    private long runLiveBytes;
+    private long runDeletedBytes;
+    private long runChurnedBytes;
+    private long runUpdatedBytes;
     private long runHistoryBytes;
     private long runLoopBytes;
 
@@ -57,24 +84,26 @@ public final class Usage {
             runDirectory = Scope.isSharedByDirectory(run) ? directoryOf(key.key()) : ByteString.EMPTY;
         }
         if (cause == Cause.PREFIX_QUOTA) {
-            runKeyBytes += key.live() ? key.rowBytes() : 0;
+            runLiveBytes += key.live() ? key.rowBytes() : 0;
             return;
         }
         long latest = cause == Cause.MEMORY ? key.heapBytes() - key.historyHeapBytes() : key.rowBytes();
         long older = cause == Cause.MEMORY ? key.historyHeapBytes() : key.olderVersions() * key.rowBytes();
         if (key.live()) {
-            runKeyBytes += latest;
+            long updates =
+                    Math.min(key.olderVersions(), key.recentVersions()) - (key.recent() ? LIFECYCLE_VERSIONS : 0);
+            runLiveBytes += latest;
             runHistoryBytes += older;
-            runLoopBytes += key.olderVersions() > DELETION_VERSIONS ? older : 0;
+            runLoopBytes += key.olderVersions() > LIFECYCLE_VERSIONS ? older : 0;
+            runUpdatedBytes += updates > 0 ? older / key.olderVersions() * updates : 0;
         } else {
-            // Deleting an old object is no growth, whatever updates it took. Creating and deleting in a loop is.
-            runKeyBytes += latest + (key.recent() ? older : 0);
-            deletedBytes += latest + older;
+            runDeletedBytes += latest + older;
+            runChurnedBytes += key.recent() ? latest + older : 0;
         }
     }
 
     public void addLeases(long heapBytes) {
-        keyBytes.put(Scope.ETCD_LEASES, heapBytes);
+        sums(Measure.LIVE).put(Scope.ETCD_LEASES, heapBytes);
     }
 
     private boolean continuesRun(ByteString key) {
@@ -99,54 +128,68 @@ public final class Usage {
             shared |= !controlPlane.isEmpty() && !controlPlane.equals(key.controlPlane());
             controlPlane = key.controlPlane();
         }
-        count(keyBytes, Scope.of(key, false), false, runKeyBytes, runKeyBytes);
-        if (runHistoryBytes > 0) {
-            count(historyBytes, Scope.of(key, true), true, runHistoryBytes, runHistoryBytes);
-            count(rewrittenBytes, Scope.of(key, true), true, runHistoryBytes, runLoopBytes);
-        }
+        count(Measure.LIVE, key, runLiveBytes, runLiveBytes);
+        count(Measure.DELETED, key, runDeletedBytes, runDeletedBytes);
+        count(Measure.RECENTLY_CHURNED, key, runChurnedBytes, runChurnedBytes);
+        count(Measure.HISTORY, key, runHistoryBytes, runHistoryBytes);
+        count(Measure.REWRITTEN, key, runHistoryBytes, runLoopBytes);
+        count(Measure.RECENTLY_UPDATED, key, runUpdatedBytes, runUpdatedBytes);
+        deletedBytes += runDeletedBytes;
+        historyBytes += runHistoryBytes;
         run = null;
-        runKeyBytes = 0;
+        runLiveBytes = 0;
+        runDeletedBytes = 0;
+        runChurnedBytes = 0;
         runHistoryBytes = 0;
         runLoopBytes = 0;
+        runUpdatedBytes = 0;
     }
 
-    private void count(Map<Scope, Long> sums, Scope current, boolean updates, long bytes, long widerBytes) {
-        sums.merge(current, bytes, Long::sum);
-        for (Scope scope = current.parent(updates); scope != null; scope = scope.parent(updates)) {
-            sums.merge(scope, widerBytes, Long::sum);
+    private void count(Measure measure, KubernetesKey key, long bytes, long widerBytes) {
+        if (bytes == 0) {
+            return;
         }
-        if (sums.size() > scopesMax) {
-            sums.entrySet()
+        Map<Scope, Long> byScope = sums(measure);
+        Scope current = Scope.of(key, measure.updates);
+        byScope.merge(current, bytes, Long::sum);
+        for (Scope scope = current.parent(measure.updates); scope != null; scope = scope.parent(measure.updates)) {
+            byScope.merge(scope, widerBytes, Long::sum);
+        }
+        if (byScope.size() > scopesMax) {
+            byScope.entrySet()
                     .removeIf(
-                            sum -> sum.getValue() < smallBytes && !sum.getKey().covers(current, updates));
-            scopesMax = Math.max(scopesMax, 2 * sums.size());
+                            sum -> sum.getValue() < smallBytes && !sum.getKey().covers(current, measure.updates));
+            scopesMax = Math.max(scopesMax, 2 * byScope.size());
         }
     }
 
-    private Map<Scope, Long> sums(boolean updates) {
-        return updates ? rewrittenBytes : keyBytes;
+    Map<Scope, Long> sums(Measure measure) {
+        return sums.computeIfAbsent(measure, unused -> new HashMap<>());
     }
 
-    Set<Scope> scopes(boolean updates) {
-        return sums(updates).keySet();
+    long bytes(Measure measure, Scope scope) {
+        return sums(measure).getOrDefault(scope, 0L);
     }
 
+    /** What an offender's release is judged by. */
     long bytes(Scope scope, boolean updates) {
-        return sums(updates).getOrDefault(scope, 0L);
+        return updates ? bytes(Measure.REWRITTEN, scope) : bytes(Measure.LIVE, scope) + bytes(Measure.DELETED, scope);
     }
 
-    /** Lowers each scope to what it takes in {@code later}, so that growth counts from its lowest point. */
-    void lowerTo(Usage later) {
-        keyBytes.replaceAll((scope, bytes) -> Math.min(bytes, later.bytes(scope, false)));
-        rewrittenBytes.replaceAll((scope, bytes) -> Math.min(bytes, later.bytes(scope, true)));
+    /** Each scope's live and deleted keys, in a new map. */
+    Map<Scope, Long> keyBytes() {
+        Map<Scope, Long> all = new HashMap<>(sums(Measure.LIVE));
+        sums(Measure.DELETED).forEach((scope, bytes) -> all.merge(scope, bytes, Long::sum));
+        return all;
     }
 
     long revision() {
         return revision;
     }
 
-    long historyBytes(Scope scope) {
-        return historyBytes.getOrDefault(scope, 0L);
+    /** What a compaction of all history would free. */
+    long garbageBytes() {
+        return deletedBytes + historyBytes;
     }
 
     long deletedBytes() {

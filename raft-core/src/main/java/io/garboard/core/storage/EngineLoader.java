@@ -1,6 +1,6 @@
 package io.garboard.core.storage;
 
-import io.garboard.core.task.HeapShare;
+import io.garboard.core.task.HeapBudget;
 import io.garboard.spi.storage.StateMachineStorage;
 import io.garboard.spi.storage.StorageException;
 import io.garboard.spi.storage.Table;
@@ -20,8 +20,8 @@ import java.util.concurrent.Executor;
 public final class EngineLoader {
 
     private static final int BATCH_ROWS = 10_000;
-    /** Three copies of a batch can be on the heap, beside a running member. */
-    private static final long BATCH_BYTES = Math.min(8L << 20, HeapShare.usableBytes() / 48);
+    /** Three copies of a batch can be on the heap, in half of a restore's share. */
+    private static final long BATCH_BYTES = Math.min(8L << 20, HeapBudget.restoreBytes() / 6);
 
     private final StateMachineStorage engine;
     private final Executor commits;

@@ -89,7 +89,7 @@ final class CatchUp {
             return;
         }
         // While the streams' queues hold as much as they may, little of a long batch would find room.
-        boolean crowded = counters.pendingBytes() >= config.allResponseBytesMax();
+        boolean crowded = counters.isCrowded(config);
         Batch batch = from == oversizedRevision
                 ? Batch.oversized(from)
                 : history.read(

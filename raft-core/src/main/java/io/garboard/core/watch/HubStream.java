@@ -239,7 +239,7 @@ final class HubStream implements WatchStream {
         private boolean checkFull() {
             boolean full = size >= config.responsesMax()
                     || bytes >= config.responseBytesMax()
-                    || (!queue.isEmpty() && counters.pendingBytes.get() >= config.allResponseBytesMax());
+                    || (!queue.isEmpty() && counters.isCrowded(config));
             refused |= full;
             return full;
         }

@@ -1,10 +1,15 @@
 package io.garboard.core.watch;
 
+import io.garboard.core.task.HeapBudget;
+import io.garboard.core.task.HeapBudget.Part;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 
 /** What the hub counts. Any thread. */
 public final class WatchCounters {
+
+    private static final int WATCHER_BYTES = 512;
+    private static final int SMALL_BACKLOG_BYTES = 1 << 20;
 
     final LongAdder streams = new LongAdder();
     final LongAdder watchers = new LongAdder();
@@ -12,6 +17,14 @@ public final class WatchCounters {
     final LongAdder events = new LongAdder();
     final LongAdder pendingEvents = new LongAdder();
     final AtomicLong pendingBytes = new AtomicLong();
+
+    private final HeapBudget heap;
+
+    WatchCounters(HeapBudget heap) {
+        this.heap = heap;
+        heap.charge(Part.CLIENTS, () -> watchers.sum() * WATCHER_BYTES);
+        heap.charge(Part.REQUESTS, pendingBytes::get);
+    }
 
     /** Open streams. */
     public long streams() {
@@ -42,8 +55,9 @@ public final class WatchCounters {
         return pendingBytes.get();
     }
 
-    /** An estimate of the heap that watching takes, with a TLS connection for each stream. */
-    public long heapBytes() {
-        return pendingBytes() + streams() * (16 << 10) + watchers() * 512;
+    /** Whether the streams' queues hold as much as they may. They take no more than they leave to other requests. */
+    boolean isCrowded(WatchConfig config) {
+        long bytes = pendingBytes();
+        return bytes >= config.allResponseBytesMax() || (bytes > SMALL_BACKLOG_BYTES && bytes > heap.freeBytes());
     }
 }

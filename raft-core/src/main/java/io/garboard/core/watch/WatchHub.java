@@ -8,6 +8,7 @@ import io.garboard.core.node.FaultHandler;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.WatchService;
 import io.garboard.core.service.WatchStream;
+import io.garboard.core.task.HeapBudget;
 import io.garboard.core.task.Loop;
 import io.garboard.core.task.MemberThreads;
 import io.garboard.etcd.rpc.ResponseHeader;
@@ -38,7 +39,7 @@ public final class WatchHub implements WatchService {
 
     private final WatchConfig config;
     private final FaultHandler faultHandler;
-    private final WatchCounters counters = new WatchCounters();
+    private final WatchCounters counters;
     private final PublishQueue published;
     private final OpenStreams streams;
 
@@ -52,7 +53,7 @@ public final class WatchHub implements WatchService {
     /** What is dispatched next. */
     private Arrived arrived = Arrived.NOTHING;
 
-    private final WatcherGroup watchers = new WatcherGroup(counters);
+    private final WatcherGroup watchers;
     private final EventDispatcher dispatcher;
     private final CatchUp catchUp;
     private final RightsMonitor rights;
@@ -68,6 +69,7 @@ public final class WatchHub implements WatchService {
      */
     public WatchHub(
             WatchConfig config,
+            HeapBudget heap,
             EventHistory history,
             LongFunction<ResponseHeader> headers,
             WatchPermissions permissions,
@@ -76,11 +78,19 @@ public final class WatchHub implements WatchService {
             FaultHandler faultHandler) {
         this.config = config;
         this.faultHandler = faultHandler;
+        this.counters = new WatchCounters(heap);
+        this.watchers = new WatcherGroup(counters);
         this.published = new PublishQueue(config);
         this.dispatcher = new EventDispatcher(watchers, history, headers, config, counters);
         this.progress = new ProgressNotifier(dispatcher, headers, nanoClock, random, config);
         WatchRequestHandler handler = new WatchRequestHandler(
-                watchers, dispatcher, history, headers, progress, permissions, config.watcherBytesMax());
+                watchers,
+                dispatcher,
+                history,
+                headers,
+                progress,
+                permissions,
+                () -> watchers.heapBytes() < config.watcherBytesMax() && heap.admitsWatcher());
         this.streams = new OpenStreams(watchers, handler, progress, counters);
         this.rights = new RightsMonitor(permissions, watchers, streams, history, headers);
         this.catchUp = new CatchUp(watchers, dispatcher, history, headers, rights, config, counters, nanoClock);

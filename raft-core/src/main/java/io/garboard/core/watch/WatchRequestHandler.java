@@ -8,6 +8,7 @@ import io.garboard.etcd.rpc.ResponseHeader;
 import io.garboard.etcd.rpc.WatchCreateRequest;
 import io.garboard.etcd.wire.WatchResponse;
 import java.util.ArrayDeque;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -34,7 +35,7 @@ final class WatchRequestHandler {
     private final LongFunction<ResponseHeader> headers;
     private final ProgressNotifier progress;
     private final WatchPermissions permissions;
-    private final long watcherBytesMax;
+    private final BooleanSupplier hasRoom;
 
     WatchRequestHandler(
             WatcherGroup watchers,
@@ -43,14 +44,14 @@ final class WatchRequestHandler {
             LongFunction<ResponseHeader> headers,
             ProgressNotifier progress,
             WatchPermissions permissions,
-            long watcherBytesMax) {
+            BooleanSupplier hasRoom) {
         this.watchers = watchers;
         this.dispatcher = dispatcher;
         this.history = history;
         this.headers = headers;
         this.progress = progress;
         this.permissions = permissions;
-        this.watcherBytesMax = watcherBytesMax;
+        this.hasRoom = hasRoom;
     }
 
     /** One request. */
@@ -87,10 +88,10 @@ final class WatchRequestHandler {
             refuse(stream, EMPTY_RANGE);
         } else if (id != 0 && stream.watchers.containsKey(id)) {
             refuse(stream, DUPLICATE_ID);
-        } else if (watchers.heapBytes() >= watcherBytesMax) {
+        } else if (!hasRoom.getAsBoolean()) {
             LOG.warn(
                     "refused a watcher: watchers take their limit of {} bytes of heap. Find the leaking client, or raise the memory limit",
-                    watcherBytesMax);
+                    watchers.heapBytes());
             refuse(stream, EtcdError.TOO_MANY_REQUESTS.text());
         } else {
             create(stream, id == 0 ? freeId(stream) : id, range, request);

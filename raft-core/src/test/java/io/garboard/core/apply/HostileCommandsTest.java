@@ -96,7 +96,7 @@ class HostileCommandsTest {
             assertThat(TxnRequest.parseFrom(command.getTxn().toByteArray())).isEqualTo(command.getTxn());
         }
         sent++;
-        return PendingCommand.of(RequestContext.INTERNAL, command, new ResponseCallback<MessageLite>() {
+        return PendingCommand.of(RequestContext.INTERNAL, command, false, new ResponseCallback<MessageLite>() {
             @Override
             public void succeed(MessageLite response) {
                 answered++;

@@ -60,7 +60,7 @@ class ReplicatedStateTest {
             Command put = Command.newBuilder()
                     .setPut(PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("key" + i)))
                     .build();
-            puts.add(PendingCommand.of(RequestContext.INTERNAL, put, ResponseCallback.<MessageLite>ignore()));
+            puts.add(PendingCommand.of(RequestContext.INTERNAL, put, false, ResponseCallback.<MessageLite>ignore()));
         }
         return puts;
     }

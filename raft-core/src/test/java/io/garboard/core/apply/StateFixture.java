@@ -39,6 +39,7 @@ import io.garboard.core.storage.EngineView;
 import io.garboard.core.storage.RowReader;
 import io.garboard.core.storage.StorageFaultListener.Decision;
 import io.garboard.core.storage.Tables;
+import io.garboard.core.task.HeapBudget;
 import io.garboard.core.task.SteppedThreads;
 import io.garboard.core.wal.Disk;
 import io.garboard.core.watch.WatchConfig;
@@ -121,6 +122,7 @@ final class StateFixture {
         store = new MvccStore(storage, lessor);
         hub = new WatchHub(
                 WatchConfig.DEFAULT,
+                HeapBudget.unlimited(),
                 store.history(),
                 headers::header,
                 WatchPermissions.ALL,

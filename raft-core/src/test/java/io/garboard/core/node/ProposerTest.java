@@ -6,8 +6,11 @@ import io.garboard.core.error.EtcdError;
 import io.garboard.core.raft.Entry;
 import io.garboard.core.raft.HardState;
 import io.garboard.core.raft.Membership;
+import io.garboard.core.raft.Message;
 import io.garboard.core.raft.RaftConfig;
 import io.garboard.core.raft.RaftCore;
+import io.garboard.core.wal.FaultDisk;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -112,5 +115,54 @@ class ProposerTest {
         assertThat(cancelled.error()).isEqualTo(EtcdError.REQUEST_CANCELED);
         assertThat(next.index()).isEqualTo(log.lastIndex());
         assertThat(proposer.pendingCount()).isZero();
+    }
+
+    @Test
+    void anUrgentCommandPassesAFullQueue() {
+        offer("x".repeat(QUEUED_BYTES + 1));
+        assertThat(proposer.offer(new TextProposal("refused"))).isFalse();
+        offer("!heartbeat");
+
+        assertThat(propose().get(0)).startsWith("!heartbeat").hasSize(2);
+        assertThat(proposer.pendingCount()).isZero();
+    }
+
+    @Test
+    void aFloodOfUrgentCommandsGetsHalfOfAnEntry() {
+        while (proposer.pendingCount() < 4_000) {
+            offer("!");
+        }
+        String large = "x".repeat(3 << 19);
+        offer(large);
+
+        assertThat(propose().get(0).indexOf(large)).isEqualTo(500);
+    }
+
+    @Test
+    void onlyUrgentCommandsJoinABacklog() {
+        state.addCommitted(4 << 20);
+        offer("ordinary");
+        offer("!heartbeat");
+        assertThat(propose()).containsExactly(List.of("!heartbeat"));
+
+        state.addApplied(4 << 20, 0);
+        assertThat(propose()).containsExactly(List.of("ordinary"));
+    }
+
+    @Test
+    void aFollowerForwardsAnUrgentCommandAheadOfItsQueue() throws IOException {
+        ScriptedNode follower = new ScriptedNode(new FaultDisk());
+        follower.receive(new Message.HeartbeatRequest(2, 1, 2, 0, 0));
+        follower.settle();
+        for (int i = 0; i < 20; i++) {
+            follower.node.propose(new TextProposal("x".repeat(3 << 19)));
+        }
+        follower.stepRaft();
+        follower.node.propose(new TextProposal("!heartbeat"));
+        follower.stepRaft();
+
+        assertThat(follower.sent(Message.ProposeRequest.class))
+                .map(request -> request.proposed().sizeBytes() < 100)
+                .containsExactly(false, false, false, true);
     }
 }

@@ -9,7 +9,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** A command of text. Its outcome is the index it was applied at, or the error. */
+/** A command of text, urgent if it starts with "!". Its outcome is the index it was applied at, or the error. */
 final class TextProposal implements Proposal {
 
     /** The outcome of a proposal that failed. */
@@ -61,6 +61,11 @@ final class TextProposal implements Proposal {
         }
         begun = true;
         return !cancelled;
+    }
+
+    @Override
+    public boolean isUrgent() {
+        return text.startsWith("!");
     }
 
     @Override

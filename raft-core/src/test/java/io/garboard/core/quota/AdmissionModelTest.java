@@ -1,20 +1,16 @@
 package io.garboard.core.quota;
 
+import static io.garboard.core.quota.ModelStore.LIMIT;
+import static io.garboard.core.quota.ModelStore.PLAIN;
+import static io.garboard.core.quota.ModelStore.ROW_BYTES;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.garboard.core.command.Command;
 import io.garboard.core.command.Offender;
-import io.garboard.core.mvcc.KeyUsage;
-import io.garboard.core.quota.GrowthTracker.Review;
-import io.garboard.core.service.KubernetesPrefixes;
 import io.garboard.core.service.WriteRefusal.Cause;
-import io.garboard.etcd.rpc.PutRequest;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.NavigableMap;
 import java.util.SplittableRandom;
-import java.util.TreeMap;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,10 +19,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Two control planes work in a model of the store while one scope runs away and is then deleted. */
 class AdmissionModelTest {
 
-    private static final long LIMIT = 1 << 20;
-    private static final int ROW_BYTES = 1_000;
-    private static final KubernetesPrefixes TENANTS = KubernetesPrefixes.of(List.of("/*"));
-    private static final ByteString PLAIN = ByteString.copyFromUtf8("{}");
     private static final ByteString TERMINATING =
             ByteString.copyFromUtf8("{\"metadata\":{\"deletionTimestamp\":\"2000\"}}");
     private static final List<String> VITAL = List.of(
@@ -88,7 +80,7 @@ class AdmissionModelTest {
     private static void run(Cause cause, SplittableRandom random) {
         // A prefix quota counts no history.
         Shape shape = Shape.values()[random.nextInt(cause == Cause.PREFIX_QUOTA ? 5 : 6)];
-        Store store = new Store(cause);
+        ModelStore store = new ModelStore(cause);
         long bystanderBytes = LIMIT * random.nextInt(5, 95) / 100;
         for (int i = 0; store.usedBytes < bystanderBytes; i++) {
             assertThat(store.put((i % 9 == 0 ? "/b" : "/a") + "/secrets/production/" + i, PLAIN))
@@ -133,7 +125,7 @@ class AdmissionModelTest {
         assertThat(store.last.offenders()).isEmpty();
     }
 
-    private static void othersWork(Store store, Shape shape, SplittableRandom random) {
+    private static void othersWork(ModelStore store, Shape shape, SplittableRandom random) {
         String tenant = shape == Shape.CONTROL_PLANE || random.nextBoolean() ? "/b" : "/a";
         String key =
                 switch (random.nextInt(3)) {
@@ -147,7 +139,7 @@ class AdmissionModelTest {
     @ParameterizedTest
     @EnumSource(names = {"QUOTA", "MEMORY"})
     void aLoopOnATerminatingObjectIsStopped(Cause cause) {
-        Store store = new Store(cause);
+        ModelStore store = new ModelStore(cause);
         while (store.put("/a/pods/shop/stuck", TERMINATING)) {
             assertThat(store.usedBytes).isLessThan(LIMIT + 2 * Admission.CLEANUP_UPDATES_MAX * ROW_BYTES);
         }
@@ -158,7 +150,7 @@ class AdmissionModelTest {
 
     @Test
     void deletingSeveralNamespacesFreezesNoOthers() {
-        Store store = new Store(Cause.QUOTA);
+        ModelStore store = new ModelStore(Cause.QUOTA);
         List<String> pods = new ArrayList<>();
         for (int i = 0; store.put("/a/pods/team" + i % 6 + "/" + i, PLAIN); i++) {
             pods.add("/a/pods/team" + i % 6 + "/" + i);
@@ -169,108 +161,5 @@ class AdmissionModelTest {
         }
 
         assertThat(store.put(pods.get(0), PLAIN)).isTrue();
-    }
-
-    private static final class Key {
-        final List<Long> puts = new ArrayList<>();
-        boolean live = true;
-    }
-
-    /** Counts for itself what each budget counts. A revision takes a tenth of a key's heap. */
-    private static final class Store implements Admission.Keys {
-        private final Cause cause;
-        private final Limits limits;
-        private final GrowthTracker growth;
-        private final NavigableMap<String, Key> keys = new TreeMap<>();
-
-        private Review last;
-        private long revision;
-        private long compacted;
-        private long usedBytes;
-
-        Store(Cause cause) {
-            this.cause = cause;
-            limits = switch (cause) {
-                case QUOTA -> Limits.ofQuota(LIMIT, 25);
-                case PREFIX_QUOTA -> Limits.ofPrefix(LIMIT, 25);
-                case MEMORY -> Limits.ofHeap(3 * LIMIT);
-            };
-            growth = new GrowthTracker(limits, this::sample);
-            last = Review.none(limits);
-        }
-
-        private long bytes(Key key) {
-            return switch (cause) {
-                case QUOTA -> (long) ROW_BYTES * key.puts.size();
-                case PREFIX_QUOTA -> key.live ? ROW_BYTES : 0;
-                case MEMORY -> key.puts.isEmpty() ? 0 : ROW_BYTES + ROW_BYTES / 10L * (key.puts.size() - 1);
-            };
-        }
-
-        private Usage sample(long since) {
-            Usage usage = new Usage(cause, limits, TENANTS, revision);
-            keys.forEach((name, key) -> usage.add(new KeyUsage(
-                    ByteString.copyFromUtf8(name),
-                    key.live,
-                    key.puts.get(0) > since,
-                    ROW_BYTES,
-                    key.puts.size() - 1L,
-                    bytes(key),
-                    bytes(key) - ROW_BYTES)));
-            usage.endRun();
-            return usage;
-        }
-
-        boolean put(String name, ByteString value) {
-            boolean exceeded = usedBytes >= LIMIT;
-            if (last.isDue(usedBytes, exceeded) || last.isStale(usedBytes, compacted)) {
-                last = growth.review(usedBytes, exceeded, compacted, last.offenders());
-            }
-            Command command = Command.newBuilder()
-                    .setPut(PutRequest.newBuilder()
-                            .setKey(ByteString.copyFromUtf8(name))
-                            .setValue(value))
-                    .build();
-            Budget budget =
-                    new Budget(cause, ByteString.EMPTY, limits, usedBytes, last.reclaimableBytes(), last.offenders());
-            if (exceeded && Admission.refuses(budget, command, TENANTS, this)) {
-                return false;
-            }
-            Key known = keys.get(name);
-            usedBytes -= known == null ? 0 : bytes(known);
-            Key key = keys.computeIfAbsent(name, unused -> new Key());
-            key.live = true;
-            key.puts.add(++revision);
-            usedBytes += bytes(key);
-            return true;
-        }
-
-        void delete(String name) {
-            Key key = keys.get(name);
-            usedBytes -= bytes(key);
-            key.live = false;
-            usedBytes += bytes(key);
-        }
-
-        void compact() {
-            keys.values().removeIf(key -> !key.live);
-            keys.values()
-                    .forEach(key -> key.puts.subList(0, key.puts.size() - 1).clear());
-            usedBytes = keys.values().stream().mapToLong(this::bytes).sum();
-            compacted = ++revision;
-        }
-
-        @Override
-        public boolean exists(ByteString name) {
-            Key key = keys.get(name.toStringUtf8());
-            return key != null && key.live;
-        }
-
-        @Override
-        public int changesSince(ByteString name, long since) {
-            return (int) keys.get(name.toStringUtf8()).puts.stream()
-                    .filter(put -> put > since)
-                    .count();
-        }
     }
 }

@@ -124,6 +124,9 @@ final class LastingFault {
                     simulation.runUntil(() -> simulation.history.writes > before, WATCHED_NANOS),
                     "no write was answered in " + WATCHED_NANOS / SECOND + " s with a majority left: " + faults);
         }
+        if (faults.size() == 1 && faults.get(0).kind() == Kind.HUNG_FSYNC) {
+            checkHungMember(faults.get(0).member());
+        }
         if (faults.size() > 1 && faults.stream().noneMatch(fault -> fault.kind().disables())) {
             simulation.runFor(SETTLED_NANOS);
         }
@@ -132,6 +135,13 @@ final class LastingFault {
                 .filter(fault -> fault.kind() != Kind.ALL_DISKS_SLOW)
                 .count();
         require(moves() - movesBefore <= movesMax, "the leadership flaps: " + faults);
+    }
+
+    private void checkHungMember(long id) {
+        MemberLife life = simulation.lifeOf(id);
+        if (life != null && life.node().node().isWalStalled()) {
+            require(life.node().node().fallsBehind(), "the only member with a hung disk keeps its watchers: " + faults);
+        }
     }
 
     private List<Long> unaffected() {

@@ -272,7 +272,11 @@ final class Simulation {
             boolean settled = runUntil(() -> isWhole() && operator.isSettled() && !hasSlowFsync(), SETTLED_WITHIN);
             // Without pre-votes, whoever is not heard disturbs every election.
             if (settled && voters().size() >= 3 && memberSettings.preVote()) {
-                LastingFault.live(this, random.split());
+                if (seed % 4 == 0) {
+                    SharedStall.live(this, random.split());
+                } else {
+                    LastingFault.live(this, random.split());
+                }
             }
         }
     }

@@ -16,6 +16,7 @@ import io.garboard.core.storage.BufferedStorage;
 import io.garboard.core.storage.EngineCommitLoop;
 import io.garboard.core.storage.InMemoryStorage;
 import io.garboard.core.storage.StorageFaultListener.Decision;
+import io.garboard.core.task.HeapBudget;
 import io.garboard.etcd.mvcc.Event;
 import io.garboard.etcd.rpc.ResponseHeader;
 import io.garboard.etcd.rpc.TxnRequest;
@@ -120,6 +121,7 @@ class LargeRevisionTest {
                         watcherBytes,
                         RESPONSE_BYTES / 2,
                         Duration.ofHours(1)),
+                HeapBudget.unlimited(),
                 history,
                 LargeRevisionTest::header,
                 WatchPermissions.ALL,

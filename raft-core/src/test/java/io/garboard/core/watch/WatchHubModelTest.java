@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.garboard.core.mvcc.RevisionEvents;
+import io.garboard.core.task.HeapBudget;
 import io.garboard.etcd.rpc.ResponseHeader;
 import io.garboard.etcd.rpc.WatchCreateRequest;
 import io.garboard.etcd.rpc.WatchCreateRequest.FilterType;
@@ -76,6 +77,7 @@ class WatchHubModelTest {
             history.failWhen(() -> !quiet && random.nextInt(20) == 0);
             hub = new WatchHub(
                     TINY,
+                    HeapBudget.unlimited(),
                     history,
                     revision -> ResponseHeader.newBuilder()
                             .setClusterId(7)

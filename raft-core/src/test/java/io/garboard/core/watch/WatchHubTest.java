@@ -8,6 +8,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.mvcc.RevisionEvents;
 import io.garboard.core.service.WatchStream;
+import io.garboard.core.task.HeapBudget;
 import io.garboard.core.task.MemberThreads;
 import io.garboard.core.task.SteppedThreads;
 import io.garboard.etcd.mvcc.Event;
@@ -36,6 +37,7 @@ class WatchHubTest {
     private WatchHub hub(WatchConfig config) {
         return new WatchHub(
                 config,
+                HeapBudget.unlimited(),
                 history,
                 revision -> ResponseHeader.newBuilder().setRevision(revision).build(),
                 WatchPermissions.ALL,

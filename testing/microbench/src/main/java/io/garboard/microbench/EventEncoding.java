@@ -3,6 +3,7 @@ package io.garboard.microbench;
 import com.google.protobuf.ByteString;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.WatchStream;
+import io.garboard.core.task.HeapBudget;
 import io.garboard.core.watch.WatchConfig;
 import io.garboard.core.watch.WatchHub;
 import io.garboard.core.watch.WatchPermissions;
@@ -42,6 +43,7 @@ public class EventEncoding {
         fixture = Fixtures.open();
         hub = new WatchHub(
                 WatchConfig.DEFAULT,
+                HeapBudget.unlimited(),
                 fixture.store().history(),
                 StoreFixture::header,
                 WatchPermissions.ALL,

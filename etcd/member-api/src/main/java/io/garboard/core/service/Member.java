@@ -1,6 +1,7 @@
 package io.garboard.core.service;
 
 import io.garboard.core.error.EtcdError;
+import io.garboard.core.task.HeapBudget;
 import io.garboard.etcd.rpc.AlarmMember;
 import io.garboard.etcd.rpc.ResponseHeader;
 import java.util.List;
@@ -30,6 +31,16 @@ public interface Member {
     /** Why another member should serve writes and linearizable reads; empty if there is no reason, or no other voter. */
     default String unavailability() {
         return "";
+    }
+
+    /** Whether a stall of its own may keep this member from events that the others have. Not if all disks stall together. */
+    default boolean fallsBehind() {
+        return false;
+    }
+
+    /** The account that connections are charged to. Ask once: a member without data of its own makes a new one. */
+    default HeapBudget heap() {
+        return new HeapBudget(Runtime.getRuntime().maxMemory());
     }
 
     boolean isLearner();

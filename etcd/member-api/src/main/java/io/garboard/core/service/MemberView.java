@@ -1,6 +1,7 @@
 package io.garboard.core.service;
 
 import io.garboard.core.error.EtcdError;
+import io.garboard.core.task.HeapBudget;
 import io.garboard.etcd.rpc.AlarmMember;
 import io.garboard.etcd.rpc.ResponseHeader;
 import java.util.List;
@@ -59,6 +60,16 @@ public record MemberView(
     @Override
     public String unavailability() {
         return member.unavailability();
+    }
+
+    @Override
+    public boolean fallsBehind() {
+        return member.fallsBehind();
+    }
+
+    @Override
+    public HeapBudget heap() {
+        return member.heap();
     }
 
     @Override

@@ -35,8 +35,13 @@ final class BudgetMonitor {
         /** What to raise, for the log. */
         String remedy();
 
+        /** What others take of the room below the ceilings. */
+        default long borrowedBytes() {
+            return 0;
+        }
+
         default boolean isExceeded(long usedBytes, Limits limits) {
-            return usedBytes >= limits.limit();
+            return usedBytes >= limits.limit() || usedBytes + borrowedBytes() >= limits.createCeiling();
         }
 
         default List<Offender> offenders(Review last) {
@@ -54,10 +59,14 @@ final class BudgetMonitor {
     private final Meter meter;
     private final KubernetesPrefixes kubernetes;
     private final MemberState state;
-    private final GrowthTracker growth;
+
     private final SharedTask review;
 
     private volatile Review last;
+
+    // Confined to the reviews.
+    private GrowthTracker growth;
+    private int snapshots;
 
     // Confined to the scheduler.
     private List<WriteRefusal> logged = List.of();
@@ -78,7 +87,7 @@ final class BudgetMonitor {
         this.meter = meter;
         this.kubernetes = kubernetes;
         this.state = state;
-        this.growth = new GrowthTracker(limits, this::sample);
+        this.growth = new GrowthTracker(limits, state.store().currentRevision() <= 1, this::sample);
         this.review = new SharedTask(worker, this::runReview);
         this.last = Review.none(limits);
     }
@@ -98,7 +107,14 @@ final class BudgetMonitor {
     Budget exceeded(long usedBytes, long costBytes) {
         Review now = last;
         return meter.isExceeded(usedBytes, limits)
-                ? new Budget(cause, prefix, limits, usedBytes + costBytes, now.reclaimableBytes(), meter.offenders(now))
+                ? new Budget(
+                        cause,
+                        prefix,
+                        limits,
+                        usedBytes + meter.borrowedBytes() + costBytes,
+                        now.reclaimableBytes(),
+                        now.expectedBytes(),
+                        meter.offenders(now))
                 : null;
     }
 
@@ -107,13 +123,23 @@ final class BudgetMonitor {
     }
 
     private void runReview(ResponseCallback<ResponseHeader> done) {
+        if (snapshots != state.store().replacements()) {
+            // The jump to a snapshot's state is nobody's growth.
+            snapshots = state.store().replacements();
+            growth = new GrowthTracker(limits, false, this::sample);
+        }
         long compacted = state.store().finishedCompactRevision();
         long usedBytes = usedBytes();
-        Review next = growth.review(usedBytes, meter.isExceeded(usedBytes, limits), compacted, meter.offenders(last));
+        Review next = growth.review(
+                usedBytes, meter.isExceeded(usedBytes, limits), compacted, nowNanos(), meter.offenders(last));
         meter.publish(next.offenders(), done.then(header -> {
             last = next;
             done.succeed(header);
         }));
+    }
+
+    private long nowNanos() {
+        return state.timer().nanoClock().getAsLong();
     }
 
     private Usage sample(long sinceRevision) {
@@ -133,7 +159,7 @@ final class BudgetMonitor {
         // Deletions can end an offence without lowering the use.
         boolean mayRelease =
                 ++ticks % RELEASE_TICKS == 0 && !meter.offenders(last).isEmpty();
-        if (isDue || mayRelease || last.isStale(usedBytes, state.store().finishedCompactRevision())) {
+        if (isDue || mayRelease || last.isStale(usedBytes, state.store().finishedCompactRevision(), nowNanos())) {
             review(ResponseCallback.ignore());
         }
         List<WriteRefusal> refusals = refusals();

@@ -20,7 +20,13 @@ import java.util.stream.Stream;
 /** A member's budgets: the quota, its heap, and the cluster's prefix quotas. Any thread, except {@link #tick}. */
 public final class Budgets {
 
-    private record LocalMeter(LongSupplier used, Supplier<String> setting) implements BudgetMonitor.Meter {
+    private record LocalMeter(LongSupplier used, LongSupplier borrowed, Supplier<String> setting)
+            implements BudgetMonitor.Meter {
+        @Override
+        public long borrowedBytes() {
+            return borrowed.getAsLong();
+        }
+
         @Override
         public long usedBytes() {
             return used.getAsLong();
@@ -55,6 +61,7 @@ public final class Budgets {
                 memory.limits(),
                 new LocalMeter(
                         memory::usedBytes,
+                        state.heap()::borrowedByClients,
                         () -> "the memory limit to " + (memory.suggestedContainerBytes() >> 20) + "Mi"));
     }
 
@@ -77,7 +84,9 @@ public final class Budgets {
                                 quota.getPrefix(),
                                 Limits.ofPrefix(quota.getLimitBytes(), config.reservePercent()),
                                 new LocalMeter(
-                                        () -> state.store().liveBytes(quota.getPrefix()), () -> "--prefix-quota")))
+                                        () -> state.store().liveBytes(quota.getPrefix()),
+                                        () -> 0,
+                                        () -> "--prefix-quota")))
                         .toList();
         prefixes = new Prefixes(quotas, monitors);
         return monitors;

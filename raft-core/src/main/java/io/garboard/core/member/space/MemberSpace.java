@@ -38,7 +38,7 @@ public final class MemberSpace implements AutoCloseable {
             Scheduler scheduler) {
         reviews = environment.threads().worker("space-review", 1, Integer.MAX_VALUE);
         quota = new QuotaMonitor(config, proposals, state, reviews);
-        memory = new MemoryLimit(config.space(), state.store(), state.lessor());
+        memory = new MemoryLimit(state.heap(), state.store());
         budgets = new Budgets(config.space(), quota, memory, state, reviews);
         writes = new WriteAdmission(config.space().kubernetes(), proposals, quota, memory, budgets, state, reviews);
         defragmenter = new Defragmenter(environment.threads(), state.storage());

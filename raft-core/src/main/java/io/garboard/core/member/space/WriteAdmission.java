@@ -20,6 +20,8 @@ import io.garboard.core.quota.WriteCost;
 import io.garboard.core.service.KubernetesPrefixes;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
+import io.garboard.core.task.HeapBudget;
+import io.garboard.core.task.HeapBudget.Part;
 import io.garboard.etcd.rpc.ResponseHeader;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,7 +30,6 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +37,11 @@ import org.jspecify.annotations.Nullable;
  * no thread. Any thread.
  */
 public final class WriteAdmission {
+
+    /** The largest heartbeat that goes first. */
+    private static final long URGENT_BYTES_MAX = 256 << 10;
+
+    private static final long SMALL_BACKLOG_BYTES = 1 << 20;
 
     private final Proposals proposals;
     private final QuotaMonitor quota;
@@ -46,10 +52,14 @@ public final class WriteAdmission {
     private final QuotaStore quotas;
     private final MvccStore store;
     private final Authorization authorization;
-    private final LongSupplier clientBytes;
+    private final HeapBudget heap;
+
+    /** How much of heartbeats may pass the parked writes at a time. */
+    private final long overshootBytes;
 
     private final AtomicLong storageInFlight = new AtomicLong();
     private final AtomicLong heapInFlight = new AtomicLong();
+    private final AtomicLong urgentInFlight = new AtomicLong();
     /** Writes that fit only if those in flight turn out to take less than their cost. */
     private final Queue<Write<?>> parked = new ConcurrentLinkedQueue<>();
 
@@ -71,9 +81,10 @@ public final class WriteAdmission {
         this.quota = quota;
         this.memory = memory;
         this.quotas = state.quotas();
-        this.clientBytes = () -> state.hub().counters().heapBytes()
-                + state.answers().takenBytes()
-                + 2 * state.storage().pendingBytes();
+        this.overshootBytes =
+                quota.limitBytes() < 0 ? SMALL_BACKLOG_BYTES : Math.min(SMALL_BACKLOG_BYTES, quota.limitBytes() / 256);
+        this.heap = state.heap();
+        heap.charge(Part.REQUESTS, storageInFlight::get);
         this.store = state.store();
         this.authorization = state.authorization();
     }
@@ -92,7 +103,7 @@ public final class WriteAdmission {
                 callback.fail(Objects.requireNonNullElse(forbidden(context, command), EtcdError.DELETION_TOO_LARGE));
             }
         });
-        if (forbidden(context, command) != null || deletionBytes > memory.deletionRoomBytes(clientBytes.getAsLong())) {
+        if (forbidden(context, command) != null || deletionBytes > heap.deletionRoomBytes()) {
             decision.succeed(false);
         } else if (HeapRoom.has(deletionBytes)) {
             decision.succeed(true);
@@ -133,6 +144,7 @@ public final class WriteAdmission {
         private final RequestContext context;
         private final Command command;
         private final WriteCost cost;
+        private final boolean urgent;
         private final ResponseCallback<T> callback;
         /** Whether this member has applied everything that was acknowledged before the write arrived. */
         private boolean caughtUp;
@@ -141,6 +153,7 @@ public final class WriteAdmission {
             this.context = context;
             this.command = command;
             this.cost = cost;
+            this.urgent = cost.storageBytes() <= URGENT_BYTES_MAX && Admission.isHeartbeat(command, kubernetes);
             this.callback = callback;
         }
 
@@ -173,9 +186,15 @@ public final class WriteAdmission {
                 refuseOnceCaughtUp();
                 return;
             }
+            if (!urgent && storageAhead > SMALL_BACKLOG_BYTES && cost.storageBytes() > heap.freeBytes()) {
+                callback.fail(EtcdError.TOO_MANY_REQUESTS);
+                return;
+            }
             boolean fits = storageAhead < Math.min(roomBytes, budgets.storage.bytesUntilReview(usedBytes))
                     && heapAhead < budgets.heap.bytesUntilReview(heapBytes);
-            proposeOrPark(fits || storageAhead == 0);
+            proposeOrPark(fits
+                    || storageAhead == 0
+                    || (urgent && urgentInFlight.get() + cost.storageBytes() <= overshootBytes));
         }
 
         /** If false, the write has been refused or its admission will be retried. */
@@ -217,7 +236,10 @@ public final class WriteAdmission {
             if (fits) {
                 storageInFlight.addAndGet(cost.storageBytes());
                 heapInFlight.addAndGet(cost.heapBytes());
-                proposals.propose(context, command, this);
+                if (urgent) {
+                    urgentInFlight.addAndGet(cost.storageBytes());
+                }
+                proposals.propose(context, command, urgent, this);
             } else if (context.isEnded()) {
                 callback.fail(EtcdError.REQUEST_CANCELED);
             } else {
@@ -229,6 +251,9 @@ public final class WriteAdmission {
         }
 
         private void releaseInFlight() {
+            if (urgent) {
+                urgentInFlight.addAndGet(-cost.storageBytes());
+            }
             heapInFlight.addAndGet(-cost.heapBytes());
             if (storageInFlight.addAndGet(-cost.storageBytes()) == 0 && !parked.isEmpty()) {
                 retryParked();

@@ -22,6 +22,8 @@ import io.garboard.core.storage.EngineCommitLoop;
 import io.garboard.core.storage.LocalRows;
 import io.garboard.core.storage.Tables;
 import io.garboard.core.storage.VerifiedStorage;
+import io.garboard.core.task.HeapBudget;
+import io.garboard.core.task.HeapBudget.Part;
 import io.garboard.core.watch.WatchHub;
 import io.garboard.spi.storage.ReadView;
 import io.garboard.spi.storage.RowCursor;
@@ -52,7 +54,8 @@ public record MemberState(
         AnswerBudget.Pool answers,
         WatchHub hub,
         ApplyDurations applyDurations,
-        RequestTimer timer) {
+        RequestTimer timer,
+        HeapBudget heap) {
 
     /** Loads all state from the engine, and throws if any of it is unreadable. */
     public static MemberState open(
@@ -114,8 +117,12 @@ public record MemberState(
         }
         store.pruneCheckpoint(engine, config.pace().checkpointRows());
         Authorization authorization = new Authorization(config.auth(), auth, tokens, lessor);
+        HeapBudget heap = new HeapBudget(config.space().heapBytes());
+        heap.charge(Part.KEYS, () -> store.indexHeapBytes() + lessor.heapBytes());
+        heap.charge(Part.REQUESTS, storage::pendingBytes);
         WatchHub hub = new WatchHub(
                 config.watch(),
+                heap,
                 store.history(),
                 headers::header,
                 authorization,
@@ -124,7 +131,7 @@ public record MemberState(
                 faults);
         ApplyDurations applyDurations =
                 new ApplyDurations(nanoClock, config.warnApply().toNanos(), observer);
-        AnswerBudget.Pool answers = new AnswerBudget.Pool(config.answerBytes());
+        AnswerBudget.Pool answers = new AnswerBudget.Pool(config.answerBytes(), heap);
         return new MemberState(
                 headers,
                 storage,
@@ -140,7 +147,8 @@ public record MemberState(
                 answers,
                 hub,
                 applyDurations,
-                new RequestTimer(nanoClock, observer));
+                new RequestTimer(nanoClock, observer),
+                heap);
     }
 
     /** A checkpoint lets startup skip the values, but does not prove that all rows still exist. */

@@ -48,25 +48,37 @@ public final class Proposals {
      * release does not support it.
      */
     public <T extends MessageLite> void propose(RequestContext context, Command command, ResponseCallback<T> callback) {
+        propose(context, command, false, callback);
+    }
+
+    /** @param urgent whether it passes the commands that are queued */
+    public <T extends MessageLite> void propose(
+            RequestContext context, Command command, boolean urgent, ResponseCallback<T> callback) {
         Result<AuthInfo> caller = authorization.caller(context);
         EtcdError error = caller.error();
         if (error != null) {
             callback.fail(error);
         } else if (caller.value().user().isEmpty()) {
-            proposeAnonymously(context, command, callback);
+            submit(context, command, urgent, callback);
         } else {
             Command.Builder signed = command.toBuilder()
                     .setUser(caller.value().user())
                     .setAuthRevision(caller.value().revision());
-            proposeAnonymously(context, signed.build(), callback);
+            submit(context, signed.build(), urgent, callback);
         }
     }
 
     /** Proposes a command that already names its user, or needs none. */
     public <T extends MessageLite> void proposeAnonymously(
             RequestContext context, Command command, ResponseCallback<T> callback) {
+        submit(context, command, false, callback);
+    }
+
+    private <T extends MessageLite> void submit(
+            RequestContext context, Command command, boolean urgent, ResponseCallback<T> callback) {
         if (known.test(command)) {
-            node.propose(PendingCommand.of(context, command, timer.start(OperationNames.of(command), callback)));
+            node.propose(
+                    PendingCommand.of(context, command, urgent, timer.start(OperationNames.of(command), callback)));
         } else {
             callback.fail(EtcdError.NOT_CAPABLE);
         }

@@ -9,8 +9,11 @@ import io.garboard.conformance.harness.Insist;
 import io.garboard.conformance.harness.ProcessLimits;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
+import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.RangeRequest;
+import io.garboard.etcd.rpc.TxnRequest;
 import io.grpc.ConnectivityState;
+import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,8 +53,41 @@ class IdleConnectionsTest {
 
             assertThat(clients).allMatch(client -> client.channel().getState(false) == ConnectivityState.READY);
             assertThat(server.log()).doesNotContain("refused a connection");
+
+            // Without these connections it takes 150,000.
+            assertThat(fillEvenly(clients.get(0))).isBetween(90_000, 110_000);
+            assertThat(clients)
+                    .allMatch(client -> Insist.on(() -> client.kv().range(GET)).hasHeader());
+            try (EtcdClient operator = server.connect()) {
+                assertThat(Insist.on(() -> operator.kv().put(put(0))).hasHeader())
+                        .isTrue();
+            }
         } finally {
             clients.forEach(EtcdClient::close);
         }
+    }
+
+    /** Eight resources grow alike, so that none is an offender. Returns how many keys were admitted. */
+    private static int fillEvenly(EtcdClient client) {
+        for (int keys = 0; ; keys += 120) {
+            TxnRequest.Builder txn = TxnRequest.newBuilder();
+            for (int i = 0; i < 120; i++) {
+                txn.addSuccessBuilder().setRequestPut(put(keys + i));
+            }
+            try {
+                client.kv().txn(txn.build());
+            } catch (StatusRuntimeException e) {
+                if (!Insist.isPassing(e)) {
+                    assertThat(e).hasMessageContaining("database space exceeded");
+                    return keys;
+                }
+            }
+        }
+    }
+
+    private static PutRequest put(int number) {
+        return PutRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8("/registry/kind%d/team/%059d".formatted(number % 8, number)))
+                .build();
     }
 }
