@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
 /** One file of the log: a header, frames, and room. Confined to the log's thread. */
 final class Segment implements Closeable {
 
+    static final int BLOCK_BYTES = 4096;
+
+    private static final byte[] ZEROS = new byte[BLOCK_BYTES];
     private static final int COPIED_BYTES = 1 << 20;
 
     private final Path path;
@@ -179,15 +182,29 @@ final class Segment implements Closeable {
      * Puts a frame together and writes it at the end, with one write, not forced.
      *
      * @param logEnd where the log ends if there are no entries
-     * @param staging has room for it
+     * @param staging has room for it and a block more
      * @return how many bytes it takes
      */
     int append(List<Entry> entries, HardState state, LogPosition logEnd, ByteBuffer staging) throws IOException {
         int frameChecksum = Frame.encode(staging, entries, state, logEnd, (int) durable, checksum, header.salt());
         int bytes = staging.remaining();
+        pad(staging);
         file.write(staging, end);
         advance(bytes, frameChecksum);
         return bytes;
+    }
+
+    /**
+     * Extends a frame that enters a new block with the zeros that follow it on disk. The kernel would otherwise read that block
+     * first, if it has left the page cache.
+     */
+    private void pad(ByteBuffer frame) {
+        int bytes = frame.limit();
+        long blockEnd = (end + bytes + BLOCK_BYTES - 1) / BLOCK_BYTES * BLOCK_BYTES;
+        if (blockEnd - BLOCK_BYTES >= end && blockEnd <= capacity) {
+            int padded = (int) (blockEnd - end);
+            frame.limit(padded).put(bytes, ZEROS, 0, padded - bytes);
+        }
     }
 
     private void advance(long frameBytes, int frameChecksum) {

@@ -255,7 +255,7 @@ public final class WriteAheadLog implements LogReader, Closeable {
     /** Writes one frame, which is not forced. */
     @SuppressWarnings("NonAtomicVolatileUpdate") // one writer
     private void writeFrame(Segment segment, List<Entry> entries, HardState state, LogPosition end) throws IOException {
-        long bytes = Frame.sizeOf(entries, state);
+        long bytes = Frame.sizeOf(entries, state) + Segment.BLOCK_BYTES;
         if (bytes > staging.capacity() || staging.capacity() > STAGING_BYTES_KEPT) {
             int size = Math.toIntExact(Math.max(bytes, STAGING_BYTES));
             staging = ByteBuffer.allocateDirect(Integer.highestOneBit(size - 1) << 1);

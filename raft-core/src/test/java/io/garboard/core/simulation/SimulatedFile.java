@@ -100,6 +100,10 @@ final class SimulatedFile {
             durable.write(write.position, write.bytes, write.bytes.length);
             if (!isZero(write.bytes)) {
                 forcedEnd = write.end();
+                // Padding is no content.
+                while (write.bytes[forcedEnd - write.position - 1] == 0) {
+                    forcedEnd--;
+                }
                 provenBytes = Math.max(provenBytes, Math.min(write.forcedEnd, write.position));
             }
         }
