@@ -40,6 +40,16 @@ public interface RowCursor extends AutoCloseable {
         target.take(ByteBuffer.wrap(value), 0, value.length);
     }
 
+    /**
+     * The length of the current row's value. A snapshot measures every row before it copies any, so a backend that knows the length
+     * without reading the value should override this.
+     *
+     * @throws StorageException CORRUPT if the row cannot be read
+     */
+    default int valueSize() throws StorageException {
+        return value().length;
+    }
+
     /** Frees what the cursor holds. Closing twice is harmless. */
     @Override
     void close();

@@ -47,7 +47,6 @@ final class Generation {
     private final List<Dbi<NativeBytes>> unlisted;
     private final ReaderPool readers;
     private final int pageBytes;
-    private final ScannedPages scanned = new ScannedPages();
 
     private Generation(
             long number,
@@ -177,10 +176,6 @@ final class Generation {
 
     ReaderPool readers() {
         return readers;
-    }
-
-    ScannedPages scanned() {
-        return scanned;
     }
 
     /** Begins the only write transaction there may be at a time. */

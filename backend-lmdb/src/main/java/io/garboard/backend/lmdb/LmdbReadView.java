@@ -40,7 +40,7 @@ final class LmdbReadView implements ReadView {
         if (found == null) {
             return null;
         }
-        Prefetch.lookedUp(found);
+        MappedPages.load(found);
         return RowKey.isLong(key) ? Bucket.decode(found.copy()).get(RowKey.suffix(key)) : found.copy();
     }
 
@@ -60,7 +60,7 @@ final class LmdbReadView implements ReadView {
             if (found == null) {
                 return false;
             }
-            Prefetch.lookedUp(found);
+            MappedPages.load(found);
             found.copyTo(target);
             return true;
         }
@@ -104,10 +104,6 @@ final class LmdbReadView implements ReadView {
                 throw failed(e);
             }
         }
-    }
-
-    ScannedPages scanned() {
-        return generation.scanned();
     }
 
     Reader reader() {

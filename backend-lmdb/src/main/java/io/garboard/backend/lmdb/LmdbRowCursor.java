@@ -35,7 +35,6 @@ final class LmdbRowCursor implements RowCursor {
     private @Nullable Bucket bucket;
     private byte[] bucketPrefix = NO_KEY;
     private Map.@Nullable Entry<byte[], byte[]> inBucket;
-    private final ScannedPages.Scan scan = new ScannedPages.Scan();
 
     LmdbRowCursor(LmdbReadView view, Dbi<NativeBytes> table, byte[] fromInclusive, byte @Nullable [] toExclusive) {
         this.view = view;
@@ -79,7 +78,7 @@ final class LmdbRowCursor implements RowCursor {
                 bucket = Bucket.decode(cursor.val().copy());
             } else {
                 key = RowKey.decode(cursor.key());
-                prefetch.scanned(table, view.reader().txn(), cursor);
+                prefetch.passed(cursor.key());
                 return true;
             }
         }
@@ -87,10 +86,6 @@ final class LmdbRowCursor implements RowCursor {
 
     private boolean move() {
         if (started) {
-            scan.add(cursor.val());
-            if (scan.isLong()) {
-                view.scanned().add(scan);
-            }
             return cursor.seek(SeekOp.MDB_NEXT);
         }
         started = true;
@@ -112,7 +107,7 @@ final class LmdbRowCursor implements RowCursor {
         synchronized (view.reader()) {
             checkOnRow();
             try {
-                Prefetch.value(cursor.val());
+                prefetch.scannedValue(table, view.reader().txn(), cursor);
                 return inBucket == null
                         ? cursor.val().copy()
                         : inBucket.getValue().clone();
@@ -128,7 +123,7 @@ final class LmdbRowCursor implements RowCursor {
             checkOnRow();
             try {
                 if (inBucket == null) {
-                    Prefetch.value(cursor.val());
+                    prefetch.scannedValue(table, view.reader().txn(), cursor);
                     cursor.val().copyTo(target);
                 } else {
                     target.room(inBucket.getValue().length).put(inBucket.getValue());
@@ -136,6 +131,14 @@ final class LmdbRowCursor implements RowCursor {
             } catch (LmdbException e) {
                 throw view.failed(e);
             }
+        }
+    }
+
+    @Override
+    public int valueSize() {
+        synchronized (view.reader()) {
+            checkOnRow();
+            return inBucket == null ? cursor.val().sizeBytes() : inBucket.getValue().length;
         }
     }
 
@@ -158,9 +161,6 @@ final class LmdbRowCursor implements RowCursor {
         synchronized (view.reader()) {
             if (!closed) {
                 closed = true;
-                if (view.reader().isOpen()) {
-                    view.scanned().add(scan);
-                }
                 view.reader().closeCursor(cursor);
             }
         }

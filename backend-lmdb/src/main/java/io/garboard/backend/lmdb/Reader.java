@@ -2,6 +2,7 @@ package io.garboard.backend.lmdb;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.lmdbjava.Cursor;
 import org.lmdbjava.Dbi;
@@ -74,6 +75,11 @@ final class Reader {
             finder = reused;
         }
         return reused.find(wanted);
+    }
+
+    /** The key of the row that {@link #find} has just returned, where it lies in its leaf. */
+    NativeBytes foundKey() {
+        return Objects.requireNonNull(finder).cursor().key();
     }
 
     void closeCursor(Cursor<NativeBytes> cursor) {

@@ -14,6 +14,9 @@ import org.lmdbjava.Dbi;
  */
 final class RowBatch {
 
+    /** Until a cold value is met, only one in so many is checked. */
+    private static final int SAMPLE_ROWS = 16;
+
     private final List<byte[]> keys;
     private final long[] order;
     private final int indexBits;
@@ -69,6 +72,7 @@ final class RowBatch {
         int found = order.length;
         Prefetch prefetch = new Prefetch();
         boolean cold = false;
+        int large = 0;
         for (long place : order) {
             int index = (int) (place & ((1L << indexBits) - 1));
             NativeBytes row = reader.find(table, keys.get(index));
@@ -77,12 +81,14 @@ final class RowBatch {
             } else {
                 addresses[index] = row.address();
                 sizesBytes[index] = row.sizeBytes();
-                cold |= prefetch.passed(row) && !cold && !Prefetch.isResident(row.address() + row.sizeBytes() - 1);
+                prefetch.passed(reader.foundKey());
+                if (MappedPages.hasOwnPages(row)) {
+                    cold = cold || (large++ % SAMPLE_ROWS == 0 && !MappedPages.isResident(row));
+                    if (cold) {
+                        prefetch.add(row);
+                    }
+                }
             }
-        }
-        for (int i = 0; cold && i < order.length; i++) {
-            int index = (int) (order[i] & ((1L << indexBits) - 1));
-            prefetch.add(addresses[index], sizesBytes[index]);
         }
         prefetch.flush();
         return found;
@@ -93,7 +99,7 @@ final class RowBatch {
         NativeBytes value = new NativeBytes();
         for (int i = 0; i < count; i++) {
             value.pointAt(addresses[i], sizesBytes[i]);
-            Prefetch.value(value);
+            MappedPages.load(value);
             value.copyTo(target);
         }
     }

@@ -43,7 +43,7 @@ final class RowCopy {
 
     private final NativeBytes key = new NativeBytes();
     private int copying;
-    private final ScannedPages.Scan scan = new ScannedPages.Scan();
+
     private final Prefetch prefetch = new Prefetch();
     private boolean atEnd;
     private TouchedKeys touched = new TouchedKeys();
@@ -124,27 +124,9 @@ final class RowCopy {
                 bytes += copyRows(tables.get(copying), bytesMax - bytes, read, write);
             }
             write.commit();
-            from.scanned().add(scan);
-            showPages();
-            to.scanned().touched(bytes);
             return bytes;
         } catch (LmdbException | IllegalArgumentException e) {
             throw LmdbFailures.of(e, "copy " + from.file() + " to", to.file());
-        }
-    }
-
-    /** Has the copy's pages known, once there are some. */
-    private void showPages() {
-        ScannedPages.Scan copied = new ScannedPages.Scan();
-        TableCopy largest = tables.get(tables.size() - 1);
-        try (Txn<NativeBytes> read = to.beginRead();
-                Cursor<NativeBytes> cursor = largest.to.openCursor(read)) {
-            if (cursor.first()) {
-                copied.add(cursor.val());
-                cursor.last();
-                copied.add(cursor.val());
-                to.scanned().add(copied);
-            }
         }
     }
 
@@ -171,11 +153,11 @@ final class RowCopy {
             while (onRow) {
                 NativeBytes row = cursor.key();
                 NativeBytes value = cursor.val();
-                prefetch.scanned(table.from, read, cursor);
-                Prefetch.value(value);
+                prefetch.passed(row);
+                prefetch.scannedValue(table.from, read, cursor);
                 table.to.put(write, row, value, AT_THE_END);
                 bytes += (long) row.sizeBytes() + value.sizeBytes();
-                scan.add(value);
+
                 if (bytes >= bytesMax) {
                     table.lastKey = row.copy();
                     return bytes;

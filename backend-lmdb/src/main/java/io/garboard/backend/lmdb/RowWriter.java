@@ -26,8 +26,6 @@ final class RowWriter implements WriteBatch.Visitor {
     private static final PutFlags[] ANYWHERE = {};
     private static final PutFlags[] AT_THE_END = {PutFlags.MDB_APPEND};
 
-    private static final int DELETIONS_TOLD = 256;
-
     private final Generation generation;
     private final NativeBytes keyBytes = new NativeBytes();
     private final NativeBytes valueBytes = new NativeBytes();
@@ -39,7 +37,6 @@ final class RowWriter implements WriteBatch.Visitor {
     private final Map<Table, byte[]> lastKeys = new HashMap<>();
 
     private @Nullable Txn<NativeBytes> txn;
-    private int deletedRows;
 
     RowWriter(Generation generation) {
         this.generation = generation;
@@ -90,10 +87,6 @@ final class RowWriter implements WriteBatch.Visitor {
         RowKey.encode(key, keyBytes);
         if (!RowKey.isLong(key)) {
             generation.table(table).delete(txn(), keyBytes);
-            if (++deletedRows == DELETIONS_TOLD) {
-                deletedRows = 0;
-                generation.scanned().touched((long) DELETIONS_TOLD * generation.pageBytes());
-            }
             return;
         }
         Bucket bucket = readBucket(table);

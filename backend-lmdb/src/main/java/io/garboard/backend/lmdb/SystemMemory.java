@@ -3,8 +3,9 @@ package io.garboard.backend.lmdb;
 import java.util.Locale;
 import jnr.ffi.LibraryLoader;
 import jnr.ffi.Platform;
-import jnr.ffi.Pointer;
+import jnr.ffi.annotations.IgnoreError;
 import jnr.ffi.annotations.Out;
+import jnr.ffi.types.intptr_t;
 import jnr.ffi.types.size_t;
 import org.jspecify.annotations.Nullable;
 
@@ -17,9 +18,13 @@ final class SystemMemory {
 
     /** Bound to the C library by name. */
     public interface Memory {
-        int madvise(Pointer address, @size_t long length, int advice);
+        int madvise(@intptr_t long address, @size_t long length, int advice);
 
-        int mincore(Pointer address, @size_t long length, @Out byte[] resident);
+        int mincore(@intptr_t long address, @size_t long length, @Out byte[] resident);
+
+        @IgnoreError
+        @intptr_t
+        long memchr(@intptr_t long address, int value, @size_t long length);
 
         int getpagesize();
     }

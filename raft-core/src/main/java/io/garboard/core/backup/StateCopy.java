@@ -78,7 +78,11 @@ final class StateCopy implements ValueTarget {
                         continue;
                     }
                     lastRevision = BY_NAME.get(next - 1).equals(Tables.KEY) ? Revision.mainOf(key) : lastRevision;
-                    current.value(this);
+                    if (writer.isMeasuring()) {
+                        room(current.valueSize());
+                    } else {
+                        current.value(this);
+                    }
                 } else if (!nextTable()) {
                     return false;
                 }
@@ -148,14 +152,6 @@ final class StateCopy implements ValueTarget {
             return writer.put(key, sizeBytes);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
-        }
-    }
-
-    @Override
-    public void take(ByteBuffer memory, int offset, int sizeBytes) {
-        ByteBuffer room = room(sizeBytes);
-        if (!writer.isMeasuring()) {
-            room.put(room.position(), memory, offset, sizeBytes);
         }
     }
 }

@@ -303,6 +303,15 @@ public final class ChecksummedStorage implements StateMachineStorage {
         }
 
         @Override
+        public int valueSize() throws StorageException {
+            int stored = cursor.valueSize();
+            if (stored < CHECKSUM_BYTES) {
+                throw damaged(table, key());
+            }
+            return stored - CHECKSUM_BYTES;
+        }
+
+        @Override
         public void value(ValueTarget target) throws StorageException {
             CheckedTarget checked = new CheckedTarget(checksum, table, target);
             checked.following(List.of(key()));

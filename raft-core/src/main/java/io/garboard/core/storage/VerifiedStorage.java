@@ -223,6 +223,11 @@ public final class VerifiedStorage implements StateMachineStorage {
         }
 
         @Override
+        public int valueSize() throws StorageException {
+            return rows.valueSize();
+        }
+
+        @Override
         public void close() {
             rows.close();
         }
