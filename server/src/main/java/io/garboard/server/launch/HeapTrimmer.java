@@ -18,7 +18,8 @@ final class HeapTrimmer {
     private static final long SMALL_HEAP_BYTES = 48L << 20;
 
     /** More than the launcher's largest young generation, so no load makes use of it. G1 still touches all of it in turn. */
-    private static final long SLACK_BYTES = 192L << 20;
+    private static final long SLACK_BYTES =
+            Math.min(192L << 20, Runtime.getRuntime().maxMemory() / 4);
 
     private long collections;
 
