@@ -2,8 +2,6 @@ package io.garboard.core.quota;
 
 import io.garboard.core.command.Offender;
 import io.garboard.core.quota.Usage.Measure;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,7 +20,8 @@ public final class GrowthTracker {
     /** Without compactions, periods are a little longer than kube-apiserver's. */
     private static final long PERIOD_NANOS_MAX = TimeUnit.MINUTES.toNanos(6);
 
-    private static final int PEAKS_MAX = 12;
+    /** These set the usual rates of a store that is never compacted. */
+    private static final int FIRST_PERIODS = 4;
 
     /**
      * The outcome of a review, with the readings that it was made from. Immutable.
@@ -75,8 +74,10 @@ public final class GrowthTracker {
     /** The offenders of the last two periods, with the period in which each was last seen. */
     private final Map<Offender, Long> recentOffenders = new HashMap<>();
 
-    /** The most garbage in each of the last periods. The zeros keep one incident from being the median. */
-    private final Deque<Long> garbagePeaks = new ArrayDeque<>(List.of(0L, 0L));
+    private final UsualPeak garbage = new UsualPeak();
+
+    /** The part of it that counts towards the ceilings. */
+    private final UsualPeak chargedGarbage = new UsualPeak();
 
     private Review last;
     private @Nullable Baseline baseline;
@@ -85,8 +86,6 @@ public final class GrowthTracker {
 
     /** Up to this period there is nothing to compare with, so every write rate counts as usual. */
     private long lastTrustedPeriod;
-
-    private long garbagePeak;
 
     /** The sampler gets the revision after which a write counts as recent. */
     public GrowthTracker(Limits limits, boolean startsEmpty, LongFunction<Usage> sampler) {
@@ -109,9 +108,9 @@ public final class GrowthTracker {
         boolean endsPeriod = last.endsPeriod(compactRevision, nowNanos);
         observe(now, churn, false);
         observe(now, updates, true);
-        garbagePeak = Math.max(garbagePeak, now.garbageBytes());
-        long expectedBytes = Math.max(0, usualGarbagePeak() - now.garbageBytes());
-        followBaseline(now, usedBytes + expectedBytes);
+        followBaseline(now, usedBytes + garbage.observe(now.garbageBytes()));
+        long expectedBytes = chargedGarbage.observe(
+                now.garbageBytes() - Math.min(reclaimableBytes(now, known), limits.reclaimableMax()));
 
         List<Offender> offenders = known.stream()
                 .filter(offender -> usedBytes >= limits.watchBytes()
@@ -121,11 +120,15 @@ public final class GrowthTracker {
         if (before != null && exceeded && usedBytes >= limits.limit() - limits.stepBytes()) {
             long chargedBytes = usedBytes - Math.min(reclaimableBytes(now, offenders), limits.reclaimableMax());
             offenders = Blame.extend(
-                    offenders, keyGrowth(before, now), historyGrowth(now), now, limits.offenceBytes(chargedBytes));
+                    offenders,
+                    keyGrowth(before, now),
+                    updates.excess(now.sums(Measure.REWRITTEN), true),
+                    now,
+                    limits.offenceBytes(chargedBytes));
             offenders.forEach(offender -> recentOffenders.put(offender, period));
         }
         if (endsPeriod) {
-            endPeriod(now);
+            endPeriod(now, compactRevision != last.compactRevision);
         }
         last = new Review(
                 limits,
@@ -146,15 +149,17 @@ public final class GrowthTracker {
         }
     }
 
-    private void endPeriod(Usage now) {
-        churn.endPeriod(hasOffended(false));
-        updates.endPeriod(hasOffended(true));
-        recentOffenders.values().removeIf(seen -> seen < period);
-        garbagePeaks.add(garbagePeak);
-        if (garbagePeaks.size() > PEAKS_MAX) {
-            garbagePeaks.remove();
+    private void endPeriod(Usage now, boolean compacted) {
+        if (compacted || period < FIRST_PERIODS) {
+            churn.endPeriod(hasOffended(false));
+            updates.endPeriod(hasOffended(true));
+        } else {
+            churn.endUncompactedPeriod();
+            updates.endUncompactedPeriod();
         }
-        garbagePeak = 0;
+        recentOffenders.values().removeIf(seen -> seen < period);
+        garbage.endPeriod();
+        chargedGarbage.endPeriod();
         periodStartRevision = now.revision();
         period++;
     }
@@ -165,10 +170,6 @@ public final class GrowthTracker {
                 .map(Scope::of)
                 .toList();
         return scope -> scopes.stream().anyMatch(offender -> offender.covers(scope, byUpdates));
-    }
-
-    private long usualGarbagePeak() {
-        return garbagePeaks.stream().sorted().toList().get((garbagePeaks.size() - 1) / 2);
     }
 
     private void followBaseline(Usage now, long peakBytes) {
@@ -182,16 +183,10 @@ public final class GrowthTracker {
     }
 
     private Map<Scope, Long> keyGrowth(Baseline before, Usage now) {
+        Map<Scope, Long> churned = churn.excess(now.sums(Measure.DELETED), false);
         Map<Scope, Long> growth = now.keyBytes();
-        growth.replaceAll((scope, unused) -> now.bytes(Measure.LIVE, scope)
-                + Math.min(now.bytes(Measure.DELETED, scope), churn.excessBytes(scope))
-                - before.bytes(scope));
-        return growth;
-    }
-
-    private Map<Scope, Long> historyGrowth(Usage now) {
-        Map<Scope, Long> growth = new HashMap<>(now.sums(Measure.REWRITTEN));
-        growth.replaceAll((scope, bytes) -> Math.min(bytes, updates.excessBytes(scope)));
+        growth.replaceAll((scope, unused) ->
+                now.bytes(Measure.LIVE, scope) + churned.getOrDefault(scope, 0L) - before.bytes(scope));
         return growth;
     }
 

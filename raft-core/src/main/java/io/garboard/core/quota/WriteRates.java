@@ -1,5 +1,6 @@
 package io.garboard.core.quota;
 
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Predicate;
@@ -18,6 +19,7 @@ final class WriteRates {
 
     private final long smallBytes;
     private final Map<Scope, Long> usual = new HashMap<>();
+    private final Map<Scope, Long> uncompacted = new HashMap<>();
     private Map<Scope, Long> previous = new HashMap<>();
     private Map<Scope, Long> current = new HashMap<>();
 
@@ -39,16 +41,42 @@ final class WriteRates {
         usual.replaceAll((scope, bytes) -> (long) (bytes * DECAY));
         usual.values().removeIf(bytes -> bytes < smallBytes);
         learn(previous, hasOffended);
+        uncompacted.clear();
         previous = current;
         current = new HashMap<>();
     }
 
-    long excessBytes(Scope scope) {
-        return Math.max(
-                0,
-                current.getOrDefault(scope, 0L)
-                        + previous.getOrDefault(scope, 0L)
-                        - USUAL_PERIODS * usual.getOrDefault(scope, 0L));
+    /** Only a compaction shows that a rate can be sustained. Until then its excess adds up. */
+    void endUncompactedPeriod() {
+        previous.forEach((scope, bytes) -> {
+            long excess = bytes - allowedBytes(scope) / 2;
+            if (excess >= smallBytes) {
+                uncompacted.merge(scope, excess, Long::sum);
+            }
+        });
+        previous = current;
+        current = new HashMap<>();
+    }
+
+    private long allowedBytes(Scope scope) {
+        return USUAL_PERIODS * usual.getOrDefault(scope, 0L);
+    }
+
+    /** Each scope's excess, as far as it is still stored. What is gone of it does not count against wider scopes either. */
+    Map<Scope, Long> excess(Map<Scope, Long> stored, boolean updates) {
+        Map<Scope, Long> excess = new HashMap<>(current);
+        previous.forEach((scope, bytes) -> excess.merge(scope, bytes, Long::sum));
+        excess.replaceAll((scope, bytes) -> Math.max(0, bytes - allowedBytes(scope)));
+        uncompacted.forEach((scope, bytes) -> excess.merge(scope, bytes, Long::sum));
+        for (Scope scope : excess.keySet().stream()
+                .sorted(Comparator.comparingInt(Scope::depth).reversed())
+                .toList()) {
+            long gone = excess.getOrDefault(scope, 0L) - stored.getOrDefault(scope, 0L);
+            for (Scope wider = scope; gone > 0 && wider != null; wider = wider.parent(updates)) {
+                excess.computeIfPresent(wider, (unused, bytes) -> Math.max(0, bytes - gone));
+            }
+        }
+        return excess;
     }
 
     /** Takes the current period's rates as usual, for want of earlier ones. */

@@ -29,6 +29,7 @@ class SteadyWriterModelTest {
     private static final int PODS = 20;
     private static final Scope PRODUCTION = new Scope("/a", "pods", "production", "");
     private static final Scope EVENTS = new Scope("/a", "events", "production", "");
+    private static final Scope LOOP = new Scope("/a", "deployments", "loop", "");
     private static final Scope LEAK = new Scope("/a", "configmaps", "forgotten", "");
 
     @ParameterizedTest
@@ -102,7 +103,28 @@ class SteadyWriterModelTest {
             cluster.interval(0, 900);
             cluster.compact();
         }
-        assertThat(cluster.named).containsExactly(new Scope("/a", "deployments", "loop", ""));
+        assertThat(cluster.named).containsExactly(LOOP);
+        assertThat(cluster.refusedUpdates).isZero();
+    }
+
+    @Test
+    void aSlowLoopIsNamedBetweenRareCompactions() {
+        Cluster cluster = new Cluster(Cause.QUOTA, 20, false);
+        while (cluster.refusedUpdates == 0 && cluster.named.isEmpty()) {
+            cluster.interval(0, 60);
+        }
+        assertThat(cluster.named).containsExactly(LOOP);
+    }
+
+    @Test
+    void deletingALoopingPodBlamesNoOtherPods() {
+        Cluster cluster = new Cluster(Cause.QUOTA, 120, false);
+        while (cluster.named.isEmpty()) {
+            cluster.put("/a/pods/shop/old0");
+        }
+        cluster.store.delete("/a/pods/shop/old0");
+        cluster.interval(0, 0);
+        assertThat(cluster.store.last.offenders()).isEmpty();
         assertThat(cluster.refusedUpdates).isZero();
     }
 
