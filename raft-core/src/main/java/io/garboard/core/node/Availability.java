@@ -1,6 +1,7 @@
 package io.garboard.core.node;
 
 import io.garboard.core.error.EtcdError;
+import io.garboard.core.raft.Message;
 import io.garboard.core.raft.RaftCore;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -15,6 +16,7 @@ final class Availability {
     private final RaftCore core;
     private final WalWriter wal;
     private long leaderlessTicks;
+    private long knownCommitIndex;
 
     /** As of half an election timeout into the current fsync. Shared storage does not stall for all members at the same instant. */
     private long commitIndexAtStall;
@@ -28,6 +30,13 @@ final class Availability {
 
     void tick() {
         leaderlessTicks++;
+    }
+
+    /** Also for entries that a full WAL cannot take. */
+    void heard(Message message) {
+        if (message instanceof Message.AppendRequest append) {
+            knownCommitIndex = Math.max(knownCommitIndex, append.commitIndex());
+        }
     }
 
     void update() {
@@ -45,8 +54,9 @@ final class Availability {
                 LOG.info("the stalled WAL fsync has returned");
             }
         }
+        knownCommitIndex = Math.max(knownCommitIndex, core.commitIndex());
         if (wal.fsyncTicks() < electionTicks / 2) {
-            commitIndexAtStall = core.commitIndex();
+            commitIndexAtStall = knownCommitIndex;
         }
         boolean behind = state.applyStalled || (stalled && mayBeOutpaced());
         if (behind != state.fallsBehind) {
@@ -60,9 +70,8 @@ final class Availability {
 
     /** Whether the others commit without this member, or it would not learn that they do. */
     private boolean mayBeOutpaced() {
-        return core.commitIndex() > commitIndexAtStall
+        return knownCommitIndex > commitIndexAtStall
                 || !core.hasFreshLeader()
-                || state.walFull
                 || state.takesSnapshot
                 || wal.holdsMessages();
     }
@@ -84,6 +93,6 @@ final class Availability {
      * keeps its quorum.
      */
     boolean withdraws() {
-        return wal.fsyncTicks() >= 3L * electionTicks && state.fallsBehind && core.commitIndex() > core.durableIndex();
+        return wal.fsyncTicks() >= 3L * electionTicks && state.fallsBehind && knownCommitIndex > core.durableIndex();
     }
 }

@@ -40,6 +40,8 @@ final class Proposer {
 
     private static final Proposal[] NO_PROPOSALS = {};
 
+    private record Appended(long index, int bytes) {}
+
     private final NodeConfig config;
     private final NodeState state;
     private final RaftCore core;
@@ -60,6 +62,8 @@ final class Proposer {
     private final UncommittedEntries uncommitted;
     private List<Message> outgoing = new ArrayList<>();
 
+    private final ArrayDeque<Appended> unapplied = new ArrayDeque<>();
+    private long unappliedBytes;
     private int gatheredBytes;
 
     /** Proposed since ordinary commands last had a turn. */
@@ -161,8 +165,12 @@ final class Proposer {
         return backlogged && backlogBytes() >= BACKLOG_BYTES;
     }
 
+    /** Only this member's own, or a storm through another would starve it. */
     private long backlogBytes() {
-        return inflight.bytes() + state.unappliedBytes();
+        while (!unapplied.isEmpty() && unapplied.getFirst().index <= state.appliedIndex) {
+            unappliedBytes -= unapplied.removeFirst().bytes;
+        }
+        return inflight.bytes() + unappliedBytes;
     }
 
     private boolean hasForwarded(EntryType type) {
@@ -292,8 +300,6 @@ final class Proposer {
     /** What this member appended as leader and is not committed, so that the log does not run ahead of a lost majority. */
     private static final class UncommittedEntries {
 
-        private record Appended(long index, int bytes) {}
-
         private final NodeConfig.Limits limits;
         private final RaftCore core;
         private final ArrayDeque<Appended> entries = new ArrayDeque<>();
@@ -354,6 +360,10 @@ final class Proposer {
         inflight.termCommitted(committed.term());
         ProposalGroup.Origin origin = ProposalGroup.originOf(committed.data());
         boolean mine = origin.memberId() == config.memberId() && origin.incarnation() == incarnation;
+        if (mine) {
+            unapplied.addLast(new Appended(committed.index(), committed.sizeBytes()));
+            unappliedBytes += committed.sizeBytes();
+        }
         return mine ? inflight.committed(committed.type(), origin.sequence(), committed.term()) : null;
     }
 

@@ -254,6 +254,7 @@ final class RaftLoop {
         purgeIfDue();
         core.takesSnapshot(state.takesSnapshot);
         for (Message message = inbox.poll(); message != null; message = inbox.poll()) {
+            availability.heard(message);
             if (!isIgnored(message) && !proposer.receive(message)) {
                 core.step(message);
             }

@@ -140,12 +140,15 @@ class ProposerTest {
 
     @Test
     void onlyUrgentCommandsJoinABacklog() {
-        state.addCommitted(4 << 20);
+        offer("x".repeat(4 << 20));
+        assertThat(propose()).hasSize(1);
         offer("ordinary");
         offer("!heartbeat");
         assertThat(propose()).containsExactly(List.of("!heartbeat"));
 
-        state.addApplied(4 << 20, 0);
+        // Other members' entries do not count.
+        state.addCommitted(8 << 20);
+        state.appliedIndex = log.lastIndex();
         assertThat(propose()).containsExactly(List.of("ordinary"));
     }
 

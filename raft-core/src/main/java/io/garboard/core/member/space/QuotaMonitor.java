@@ -17,6 +17,7 @@ import io.garboard.core.quota.GrowthTracker.Review;
 import io.garboard.core.quota.Limits;
 import io.garboard.core.quota.QuotaStore;
 import io.garboard.core.quota.SpaceConfig;
+import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
 import io.garboard.etcd.rpc.AlarmRequest;
 import io.garboard.etcd.rpc.ResponseHeader;
@@ -99,11 +100,7 @@ public final class QuotaMonitor implements BudgetMonitor.Meter {
         if (next.equals(raised)) {
             done.succeed(ResponseHeader.getDefaultInstance());
         } else {
-            proposals.propose(
-                    Command.newBuilder()
-                            .setQuotaAlarm(next.toBuilder().clearMemberId())
-                            .build(),
-                    done);
+            proposeFirst(next.toBuilder().clearMemberId().build(), done);
         }
     }
 
@@ -152,8 +149,17 @@ public final class QuotaMonitor implements BudgetMonitor.Meter {
             QuotaAlarm alarm = withKubernetes(QuotaAlarm.newBuilder()
                     .setMemberId(memberId)
                     .setRevision(state.store().currentRevision()));
-            proposals.propose(Command.newBuilder().setQuotaAlarm(alarm).build(), done);
+            proposeFirst(alarm, done);
         }
+    }
+
+    /** Heartbeats wait for it too. */
+    private void proposeFirst(QuotaAlarm alarm, ResponseCallback<ResponseHeader> done) {
+        proposals.propose(
+                RequestContext.INTERNAL,
+                Command.newBuilder().setQuotaAlarm(alarm).build(),
+                true,
+                done);
     }
 
     /** On the scheduler. */
