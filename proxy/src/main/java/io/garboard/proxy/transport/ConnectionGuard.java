@@ -19,6 +19,9 @@ import io.netty.handler.flush.FlushConsolidationHandler;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.SingleThreadEventExecutor;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
@@ -163,6 +166,16 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
         if (!established) {
             close();
         }
+    }
+
+    /** Whether both come from one host to one port. */
+    boolean hasSameSource(ConnectionGuard other) {
+        return Objects.equals(channel.localAddress(), other.channel.localAddress())
+                && Objects.equals(host(), other.host());
+    }
+
+    private @Nullable InetAddress host() {
+        return channel.remoteAddress() instanceof InetSocketAddress remote ? remote.getAddress() : null;
     }
 
     boolean isEstablished() {

@@ -29,6 +29,7 @@ public final class OpenConnections {
     private static final int EVICTED_PART = 16;
 
     private static final int FEW = 64;
+    private static final int RESERVED_PER_SOURCE = 8;
 
     /** Measured with mutual TLS and one watch stream. */
     private static final long CONNECTION_BYTES = 15 << 10;
@@ -82,7 +83,7 @@ public final class OpenConnections {
     void add(ConnectionGuard connection) {
         open.add(connection);
         boolean mayMakeRoom = true;
-        while (mayMakeRoom && isOverLimit()) {
+        while (mayMakeRoom && isOverLimit() && !isReserved(connection)) {
             reachedLimit = Math.min(limits.maxConnections(), open.size() - 1);
             // Again if others have taken the same ones out.
             mayMakeRoom = makeRoom(connection);
@@ -93,6 +94,17 @@ public final class OpenConnections {
     /** Other clients' streams and watchers must not lock everybody out. */
     private boolean isOverLimit() {
         return open.size() > limits.maxConnections() || (open.size() > FEW && !heap.admitsClient());
+    }
+
+    /** The last of the heap is for hosts and ports with few connections, so that an operator can still get in. */
+    private boolean isReserved(ConnectionGuard newest) {
+        return open.size() <= limits.maxConnections()
+                && heap.admitsWatcher()
+                && open.stream()
+                                .filter(newest::hasSameSource)
+                                .limit(RESERVED_PER_SOURCE + 1)
+                                .count()
+                        <= RESERVED_PER_SOURCE;
     }
 
     void remove(ConnectionGuard connection) {

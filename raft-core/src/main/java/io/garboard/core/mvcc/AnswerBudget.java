@@ -190,8 +190,10 @@ public final class AnswerBudget {
         /** Takes more for an answer that has taken {@code takenBytes} already; returns whether there is room. */
         private boolean take(long takenBytes, long moreBytes) {
             long grownBytes = takenBytes + moreBytes;
-            // One response at a time can always have a value of any size.
-            if (grownBytes > SHORT_BYTES && takenBytes() > SHORT_BYTES && moreBytes > heap.freeBytes()) {
+
+            if (grownBytes > SHORT_BYTES
+                    && takenBytes() + moreBytes > HeapBudget.REQUEST_BYTES_MIN
+                    && moreBytes > heap.freeBytes()) {
                 return false;
             }
             long toLeaveBytes = grownBytes <= SHORT_BYTES ? 0 : reservedBytes + grownBytes;

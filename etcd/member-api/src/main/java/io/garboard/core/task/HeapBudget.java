@@ -20,8 +20,8 @@ public final class HeapBudget {
     /** Keys always leave so much, so that API servers and an operator can connect to a full member. */
     private static final int CLIENTS_MIN = 4;
 
-    /** Two values of etcd's largest size. */
-    private static final long REQUEST_BYTES_MIN = 3 << 20;
+    /** Responses can always have this much: two values of etcd's largest size. */
+    public static final long REQUEST_BYTES_MIN = 3 << 20;
 
     public enum Part {
         /** The key index and the leases. */

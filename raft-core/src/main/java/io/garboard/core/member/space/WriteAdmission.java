@@ -186,7 +186,9 @@ public final class WriteAdmission {
                 refuseOnceCaughtUp();
                 return;
             }
-            if (!urgent && storageAhead > SMALL_BACKLOG_BYTES && cost.storageBytes() > heap.freeBytes()) {
+            if (!urgent
+                    && storageAhead > SMALL_BACKLOG_BYTES
+                    && cost.storageBytes() + HeapBudget.REQUEST_BYTES_MIN > heap.freeBytes()) {
                 callback.fail(EtcdError.TOO_MANY_REQUESTS);
                 return;
             }
