@@ -55,6 +55,10 @@ final class Listeners {
     private final OpenConnections browsers;
     private final List<Server> servers = new ArrayList<>();
     private final EventLoops eventLoops;
+
+    /** A client's read can block its event loop on the disk.  */
+    private final EventLoops probeLoop = new EventLoops(1, "garboard-probes");
+
     private volatile @Nullable ReloadingTls tls;
     private @Nullable ScheduledFuture<?> tlsCheck;
     private @Nullable ScheduledFuture<?> connectionCheck;
@@ -153,7 +157,7 @@ final class Listeners {
             return List.of();
         }
         ServerBuilder builder = Server.builder()
-                .workerGroup(eventLoops.group(), false)
+                .workerGroup((connections.equals(observers) ? probeLoop : eventLoops).group(), false)
                 .bossGroupFactory(EventLoops::acceptor)
                 // The library's own meters are not wanted: etcd's take their place.
                 .meterRegistry(new CompositeMeterRegistry())
@@ -217,7 +221,8 @@ final class Listeners {
         CompletableFuture.allOf(servers.stream().map(Server::stop).toArray(CompletableFuture<?>[]::new))
                 .join();
         servers.clear();
-        if (!eventLoops.close()) {
+        boolean probesEnded = probeLoop.close();
+        if (!eventLoops.close() || !probesEnded) {
             LOG.warn("event loops are still busy after 2 s");
         }
     }

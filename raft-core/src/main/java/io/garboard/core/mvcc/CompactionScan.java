@@ -20,7 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The reading half of a compaction: walks the rows up to the compacted revision and says which are obsolete.
+ * The reading half of a compaction: walks the rows up to the compacted revision and says which are obsolete. If it need
+ * not read them all, it takes them from {@link ObsoleteRevisions}.
  *
  * <p>The first chunk is read by the apply loop, with {@link #first}. After that the walk runs ahead of {@link #poll} in the
  * background, by a bounded number of chunks: when those are ready it pauses. It need not be the apply loop that reads,
@@ -31,7 +32,7 @@ import org.slf4j.LoggerFactory;
  */
 final class CompactionScan {
 
-    /** A row that goes, and whose it is: null if the index has dropped the key. The array must not be changed. */
+    /** A row that goes, and whose it is: null if the index is not to drop anything yet, or has dropped the key. The array must not be changed. */
     static final class ObsoleteRow {
         final byte[] rowKey;
         final @Nullable KeyEntry entry;
@@ -72,6 +73,7 @@ final class CompactionScan {
 
     private final KeyValueRow fields = new KeyValueRow();
     private final KeyValueRow.Buffer row = new KeyValueRow.Buffer();
+    private final @Nullable ObsoleteRevisions indexed;
     private @Nullable RowHasher hasher;
     /** Whether a row could not be hashed: then there is no hash at the end. */
     private boolean unreadable;
@@ -92,7 +94,9 @@ final class CompactionScan {
             long previous,
             long revision,
             RowDecryptor plainRows,
-            int obsoleteMax) {
+            int obsoleteMax,
+            boolean readsAll) {
+        this.indexed = readsAll ? null : new ObsoleteRevisions(index, revision, obsoleteMax);
         this.storage = storage;
         this.index = index;
         this.previous = previous;
@@ -103,7 +107,7 @@ final class CompactionScan {
 
     /** Reads the first rows, as many as may be obsolete. Before {@link #poll}. */
     Chunk first() throws StorageException {
-        return read(obsoleteMax);
+        return indexed == null ? read(obsoleteMax) : new Chunk(List.of(), false);
     }
 
     /** Whether {@link #poll} would give a chunk. */
@@ -129,10 +133,10 @@ final class CompactionScan {
         return chunk;
     }
 
-    /** The hash that etcd takes on the way, once the walk is at its end; null if there was a row that nobody can hash. */
+    /** The hash that etcd takes on the way, once the walk is at its end; null if a row was not read, or cannot be hashed. */
     @Nullable
     KvHash hash() throws StorageException {
-        return unreadable ? null : hasher().hash();
+        return unreadable || indexed != null ? null : hasher().hash();
     }
 
     // ---- the walk ----
@@ -140,7 +144,7 @@ final class CompactionScan {
     private void readAhead() {
         try {
             while (!done && ready.remainingCapacity() > 0) {
-                Chunk chunk = read(ROWS_PER_CHUNK_MAX);
+                Chunk chunk = indexed == null ? read(ROWS_PER_CHUNK_MAX) : readObsolete(indexed);
                 done = chunk.isLast();
                 ready.add(chunk);
             }
@@ -157,6 +161,16 @@ final class CompactionScan {
     private void fail(StorageException e) {
         failure = e;
         done = true;
+    }
+
+    /** The commit that deletes a row reads it. It must find it cached, since writes queue behind it. */
+    private Chunk readObsolete(ObsoleteRevisions revisions) throws StorageException {
+        List<ObsoleteRow> obsolete = revisions.next(Math.min(obsoleteMax, ROWS_PER_CHUNK_MAX));
+        try (RowReader rows = storage.readWaiting()) {
+            var unused = rows.get(
+                    Tables.KEY, obsolete.stream().map(each -> each.rowKey).toList(), row);
+        }
+        return new Chunk(obsolete, revisions.isDone());
     }
 
     /** Walks on, until {@code rowsMax} rows are read or {@link #obsoleteMax} of them must go. */

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * same step. Confined to the apply loop, between batches; the reading ahead is done in the background.
  *
  * <p>Kept is each key's newest row at or before the compacted revision, unless it marks a deletion before that revision.
- * The rows are walked in order, all of them up to the compacted revision, since the hash that etcd takes on the way covers
- * them all.
+ * Rows go in the order of their revisions. All rows up to the compacted revision are read only for the hash that etcd takes on
+ * the way, or after a restart, when the index may have dropped rows that are still stored.
  *
  * <p>The meta table says what has been asked for ({@code scheduledCompactRev}) and what is done
  * ({@code finishedCompactRev}); after a restart in between, the walk starts again.
@@ -34,7 +34,7 @@ final class Compactor {
     private static final int TASKS_MAX = 8;
 
     /** A compaction; {@code hashed} says whether its hash is remembered: not if another was under way before it. */
-    private record Task(long previous, long revision, boolean hashed) {}
+    private record Task(long previous, long revision, boolean hashed, boolean resumed) {}
 
     private final BufferedStorage storage;
     private final KeyIndex index;
@@ -43,6 +43,9 @@ final class Compactor {
     private final Deque<Task> tasks = new ArrayDeque<>();
     private @Nullable CompactionScan scan;
     private volatile long finishedRevision = -1;
+
+    /** Larger stores are compacted without a hash. */
+    volatile long hashedBytesMax = Long.MAX_VALUE;
 
     Compactor(BufferedStorage storage, KeyIndex index, HashKv hashes, MvccCounters counters) {
         this.storage = storage;
@@ -65,9 +68,9 @@ final class Compactor {
         storage.put(Tables.META, SCHEDULED, Revision.key(revision, 0));
         if (tasks.size() >= TASKS_MAX) {
             Task last = tasks.removeLast();
-            tasks.addLast(new Task(last.previous, revision, false));
+            tasks.addLast(new Task(last.previous, revision, false, last.resumed));
         } else {
-            tasks.addLast(new Task(previous, revision, tasks.isEmpty()));
+            tasks.addLast(new Task(previous, revision, tasks.isEmpty(), false));
         }
     }
 
@@ -77,7 +80,7 @@ final class Compactor {
         scan = null;
         finishedRevision = loaded.finishedCompactRevision();
         if (loaded.scheduledCompactRevision() > finishedRevision) {
-            tasks.addLast(new Task(finishedRevision, loaded.scheduledCompactRevision(), false));
+            tasks.addLast(new Task(finishedRevision, loaded.scheduledCompactRevision(), false, true));
         }
     }
 
@@ -96,7 +99,13 @@ final class Compactor {
         boolean first = current == null;
         if (current == null) {
             current = new CompactionScan(
-                    storage, index.published(), task.previous, task.revision, hashes.plainRows(), rowsMax);
+                    storage,
+                    index.published(),
+                    task.previous,
+                    task.revision,
+                    hashes.plainRows(),
+                    rowsMax,
+                    task.resumed || storage.usedBytes() <= hashedBytesMax);
             scan = current;
         }
         Chunk chunk = first ? current.first() : current.poll();

@@ -20,6 +20,7 @@ public final class Event {
     private final byte[] key;
     private final byte[] row;
     private final @Nullable Revision previous;
+    private final int previousBytes;
 
     /**
      * @param row encoded {@code mvccpb.KeyValue} as the watcher gets it: the whole row for a put; key and mod_revision
@@ -27,6 +28,11 @@ public final class Event {
      * @param previous where the key's previous row is stored, or null if the key did not exist before
      */
     public Event(Type type, byte[] key, byte[] row, @Nullable Revision previous) {
+        this(type, key, row, previous, 0);
+    }
+
+    public Event(Type type, byte[] key, byte[] row, @Nullable Revision previous, int previousBytes) {
+        this.previousBytes = previousBytes;
         this.type = type;
         this.key = key;
         this.row = row;
@@ -53,5 +59,10 @@ public final class Event {
     /** The revision at which the previous row is stored; whether it still is there depends on compaction. */
     public @Nullable Revision previous() {
         return previous;
+    }
+
+    /** The size of the previous row; 0 if there is none, or if this event was read from history. */
+    public int previousBytes() {
+        return previousBytes;
     }
 }

@@ -217,6 +217,12 @@ final class KeyEntry {
             return high >= low ? high : low - 1;
         }
 
+        /** How many of the first revisions a compaction at {@code revision} removes. */
+        static int obsoleteAt(long[] list, long revision) {
+            int at = find(list, revision);
+            return at >= 0 && isTombstone(list, at) && main(list, at) < revision ? at + 1 : Math.max(0, at);
+        }
+
         /** Whether the key exists at {@code revision}. */
         static boolean isLive(long[] list, long revision) {
             int index = find(list, revision);

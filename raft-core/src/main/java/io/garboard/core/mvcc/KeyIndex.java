@@ -209,12 +209,9 @@ final class KeyIndex {
      */
     void compact(KeyEntry entry, long revision) {
         long[] list = entry.revisions();
-        int kept = RevisionList.find(list, revision);
-        if (kept < 0) {
+        int kept = RevisionList.obsoleteAt(list, revision);
+        if (kept == 0) {
             return;
-        }
-        if (RevisionList.isTombstone(list, kept) && RevisionList.main(list, kept) < revision) {
-            kept++;
         }
         heapBytes -= entry.heapBytes();
         entry.dropBefore(kept);

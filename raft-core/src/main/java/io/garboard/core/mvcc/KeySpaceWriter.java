@@ -269,7 +269,7 @@ final class KeySpaceWriter {
         if (oldLeaseId != leaseId) {
             moveLease(entry.key(), oldLeaseId, leaseId);
         }
-        events.add(new Event(Event.Type.PUT, entry.key(), row, previous));
+        events.add(new Event(Event.Type.PUT, entry.key(), row, previous, (int) oldBytes));
         counters.put(entry.key().length + (long) value.size());
     }
 
@@ -284,8 +284,12 @@ final class KeySpaceWriter {
         usage.add(entry.key(), -entry.rowBytes());
         deletionBytes += Event.deletionHeapBytes(entry.key());
         if (deletionBytes <= deletionBytesMax) {
-            events.add(
-                    new Event(Event.Type.DELETE, entry.key(), KeyValueRow.encodeDeletion(entry.key(), main), previous));
+            events.add(new Event(
+                    Event.Type.DELETE,
+                    entry.key(),
+                    KeyValueRow.encodeDeletion(entry.key(), main),
+                    previous,
+                    entry.rowBytes()));
         } else {
             events.clear();
         }

@@ -393,6 +393,11 @@ public final class MvccStore {
         return hashes.comparable(revision);
     }
 
+    /** Compactions of a larger store take no hash, and read only the rows that they remove. Any thread. */
+    public void hashCompactionsUpTo(long storeBytes) {
+        compactor.hashedBytesMax = storeBytes;
+    }
+
     /** The hashes that the latest compactions took on their way, newest first. */
     public List<KvHash> compactionHashes() {
         return hashes.remembered();

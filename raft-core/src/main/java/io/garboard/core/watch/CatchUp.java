@@ -1,7 +1,10 @@
 package io.garboard.core.watch;
 
+import io.garboard.core.mvcc.Event;
 import io.garboard.core.mvcc.EventHistory;
 import io.garboard.core.mvcc.EventHistory.Batch;
+import io.garboard.core.mvcc.RevisionEvents;
+import io.garboard.core.row.Revision;
 import io.garboard.etcd.rpc.ResponseHeader;
 import io.garboard.etcd.wire.WatchResponse;
 import io.garboard.spi.storage.StorageException;
@@ -10,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Brings unsynced watchers up to the synced ones, one batch of history at a time; all that need a part of a batch share
@@ -30,6 +34,10 @@ final class CatchUp {
     private final WatchConfig config;
     private final WatchCounters counters;
     private final LongSupplier nanoClock;
+    private final WatchReads.Lane lane;
+    private final Runnable wake;
+
+    private @Nullable Fetch fetch;
     private boolean furthestBehindNext;
     private boolean retrying;
     private long retryAtNanos;
@@ -44,7 +52,11 @@ final class CatchUp {
             RightsMonitor rights,
             WatchConfig config,
             WatchCounters counters,
-            LongSupplier nanoClock) {
+            LongSupplier nanoClock,
+            WatchReads.Lane lane,
+            Runnable wake) {
+        this.lane = lane;
+        this.wake = wake;
         this.watchers = watchers;
         this.dispatcher = dispatcher;
         this.history = history;
@@ -57,6 +69,9 @@ final class CatchUp {
 
     /** Nanoseconds until there is something to do; {@link Long#MAX_VALUE} if every watcher is synced or has no room. */
     long nanosToNext() {
+        if (fetch != null) {
+            return fetch.done ? 0 : Long.MAX_VALUE;
+        }
         if (watchers.unsynced().isEmpty()) {
             return Long.MAX_VALUE;
         }
@@ -69,7 +84,14 @@ final class CatchUp {
             return;
         }
         try {
-            readBatch();
+            if (fetch == null) {
+                readBatch();
+            }
+            Fetch current = fetch;
+            if (current != null && current.done) {
+                fetch = null;
+                dispatch(current);
+            }
             retrying = false;
         } catch (StorageException e) {
             if (e.kind() != Kind.TRANSIENT) {
@@ -90,20 +112,72 @@ final class CatchUp {
         }
         // While the streams' queues hold as much as they may, little of a long batch would find room.
         boolean crowded = counters.isCrowded(config);
-        Batch batch = from == oversizedRevision
-                ? Batch.oversized(from)
-                : history.read(
-                        from, config.historyRevisionsMax(), crowded ? SMALL_BATCH_BYTES : config.historyBytesMax());
-        boolean oneRange = batch != null && batch.oversized();
-        if (oneRange) {
-            oversizedRevision = from;
-            batch = history.read(from, first.range.range);
+        Fetch next = new Fetch(first, crowded ? SMALL_BATCH_BYTES : config.historyBytesMax());
+        lane.submit(next);
+        fetch = next;
+    }
+
+    /** One batch, read in the background. */
+    private final class Fetch implements WatchReads.Read {
+        final Watcher first;
+        final long from;
+        final long bytesMax;
+        boolean oneRange;
+
+        @Nullable
+        Batch batch;
+
+        volatile boolean done;
+
+        Fetch(Watcher first, long bytesMax) {
+            this.first = first;
+            this.from = first.next;
+            this.bytesMax = bytesMax;
+            this.oneRange = from == oversizedRevision;
         }
+
+        @Override
+        public void run() throws StorageException {
+            if (!oneRange) {
+                batch = history.read(from, config.historyRevisionsMax(), bytesMax);
+                oneRange = batch != null && batch.oversized();
+            }
+            if (oneRange) {
+                batch = history.read(from, first.range.range);
+            }
+            if (batch != null && Watcher.wantsPrevious(first.variant)) {
+                cachePrevious(batch);
+            }
+            done = true;
+            wake.run();
+        }
+
+        /** The watch loop reads them again, for as many as fit into a response. */
+        private void cachePrevious(Batch read) throws StorageException {
+            long bytes = 0;
+            for (RevisionEvents change : read.changes()) {
+                for (Event event : change.events()) {
+                    Revision previous = event.previous();
+                    if (previous != null
+                            && bytes < config.responseBytesMax()
+                            && first.range.range.contains(event.key())) {
+                        byte[] row = history.row(previous);
+                        bytes += row == null ? 0 : row.length;
+                    }
+                }
+            }
+        }
+    }
+
+    private void dispatch(Fetch fetched) throws StorageException {
+        long from = fetched.from;
+        Batch batch = from < history.compactedRevision() ? null : fetched.batch;
         rights.check();
         if (batch == null) {
             cancelCompacted();
-        } else if (oneRange) {
-            dispatchPart(batch, from, first);
+        } else if (fetched.oneRange) {
+            oversizedRevision = from;
+            dispatchPart(batch, from, fetched.first);
         } else if (batch.lastRevision() < from) {
             throw new IllegalStateException("history ends at revision " + batch.lastRevision() + ", before revision "
                     + from + " that was published");

@@ -16,14 +16,15 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The events at hand that fall into one range, on their way into responses: each event is encoded once, and watchers that
- * want the same events in the same form share one response. Confined to the watch loop, except {@link SharedResponse}.
+ * want the same events in the same form share one response. Confined to the watch loop.
  */
 final class EventBatch {
+
+    private static final int HEADER_BYTES_MAX = 48;
 
     /** Ascending. */
     private final List<EncodedEvent> events = new ArrayList<>(1);
@@ -31,8 +32,13 @@ final class EventBatch {
     /** The responses with all events, by {@link Watcher#variant}. */
     private final @Nullable SharedResponse[] whole = new @Nullable SharedResponse[Watcher.VARIANTS];
 
+    /** The same, of {@link #deferred}. */
+    private final @Nullable SharedResponse[] deferred = new @Nullable SharedResponse[Watcher.VARIANTS];
+
     /** The responses with the later events only, by the index of the first and the variant. */
     private final Map<Integer, SharedResponse> suffixes = new HashMap<>(0);
+
+    private WatchReads.@Nullable Lane lane;
 
     /** Returns whether it is the first. */
     boolean add(EncodedEvent event) {
@@ -44,6 +50,7 @@ final class EventBatch {
         events.clear();
         suffixes.clear();
         Arrays.fill(whole, null);
+        Arrays.fill(deferred, null);
     }
 
     /**
@@ -75,6 +82,60 @@ final class EventBatch {
                 suffixes.put(first * Watcher.VARIANTS + variant, response);
             }
         }
+        return response;
+    }
+
+    /**
+     * The same for one new revision, with the previous rows read in the background. Null if none is needed, or if the response may
+     * exceed {@code bytesMax}.
+     */
+    @Nullable
+    SharedResponse deferred(ResponseHeader header, int variant, long bytesMax, WatchReads reads)
+            throws StorageException {
+        if (!Watcher.wantsPrevious(variant)) {
+            return null;
+        }
+        SharedResponse known = deferred[variant];
+        if (known != null || whole[variant] != null) {
+            return known != null && known.sizeBytes() < bytesMax ? known : null;
+        }
+        List<EncodedEvent> wanted = new ArrayList<>(events.size());
+        long bytes = HEADER_BYTES_MAX;
+        boolean needsRead = false;
+        for (EncodedEvent event : events) {
+            if (Watcher.wants(variant, event)) {
+                wanted.add(event);
+                bytes += event.sizeBytes();
+                needsRead |= event.event.previousBytes() > 0;
+            }
+        }
+        if (!needsRead || bytes >= Math.min(bytesMax, Integer.MAX_VALUE)) {
+            return null;
+        }
+        EncodedEvent only = wanted.size() == 1 ? wanted.get(0) : null;
+        SharedResponse response =
+                only != null && only.deferred != null ? only.deferred : read(header, wanted, (int) bytes, reads);
+        if (only != null) {
+            only.deferred = response;
+        }
+        deferred[variant] = response;
+        return response;
+    }
+
+    private SharedResponse read(ResponseHeader header, List<EncodedEvent> wanted, int bytes, WatchReads reads)
+            throws StorageException {
+        SharedResponse response = new SharedResponse(wanted.size(), bytes);
+        long compactedRevision = wanted.get(0).history.compactedRevision();
+        if (lane == null) {
+            lane = reads.new Lane();
+        }
+        lane.submit(() -> {
+            WatchResponse.Builder complete = WatchResponse.newBuilder().setHeader(header);
+            for (EncodedEvent event : wanted) {
+                complete.addEvents(event.encode(event.previousRow(compactedRevision)));
+            }
+            response.complete(complete.build());
+        });
         return response;
     }
 
@@ -160,6 +221,7 @@ final class EventBatch {
         private @Nullable ByteString withPrevious;
         private @Nullable SharedResponse plainResponse;
         private @Nullable SharedResponse responseWithPrevious;
+        private @Nullable SharedResponse deferred;
 
         /** @param history where the previous row is */
         EncodedEvent(long revision, Event event, EventHistory history) {
@@ -170,6 +232,11 @@ final class EventBatch {
 
         boolean isPut() {
             return event.type() == Event.Type.PUT;
+        }
+
+        /** An upper estimate, with the previous row. */
+        private long sizeBytes() {
+            return 24L + event.row().length + event.previousBytes();
         }
 
         /** The response with this event alone, which all ranges share. */
@@ -202,7 +269,7 @@ final class EventBatch {
 
         private ByteString withPrevious() throws StorageException {
             if (withPrevious == null) {
-                byte[] row = previousRow();
+                byte[] row = previousRow(history.compactedRevision());
                 withPrevious = row == null ? plain() : encode(row);
             }
             return withPrevious;
@@ -211,9 +278,9 @@ final class EventBatch {
         /**
          * As etcd reads it: the key at the revision before, if that is not compacted, even where the row is still there.
          */
-        private byte @Nullable [] previousRow() throws StorageException {
+        private byte @Nullable [] previousRow(long compactedRevision) throws StorageException {
             Revision previous = event.previous();
-            if (previous == null || revision - 1 < history.compactedRevision()) {
+            if (previous == null || revision - 1 < compactedRevision) {
                 return null;
             }
             return history.row(previous);
@@ -239,117 +306,6 @@ final class EventBatch {
                 throw new UncheckedIOException("writing to an array cannot fail", e);
             }
             return UnsafeByteOperations.unsafeWrap(bytes);
-        }
-    }
-
-    /**
-     * A response but for its watch id, so that the queues of many streams share it.
-     *
-     * <p>Immutable, except that it counts the places in queues that hold it, so that its bytes count once.
-     */
-    static final class SharedResponse {
-
-        /** For a watcher that filters everything out: no response. */
-        static final SharedResponse EMPTY = new SharedResponse(WatchResponse.getDefaultInstance());
-
-        /** For a watcher whose next revision does not fit into memory. */
-        static final SharedResponse TOO_LARGE = new SharedResponse(WatchResponse.getDefaultInstance(), -1);
-
-        private final WatchResponse response;
-        private final int sizeBytes;
-        private final long nextRevision;
-        private final AtomicInteger holders = new AtomicInteger();
-
-        /** @param response without a watch id if it is to be shared */
-        SharedResponse(WatchResponse response) {
-            this(response, 0);
-        }
-
-        private SharedResponse(WatchResponse response, long nextRevision) {
-            this.response = response;
-            this.sizeBytes = response.getSerializedSize();
-            this.nextRevision = nextRevision;
-        }
-
-        boolean isTooLarge() {
-            return nextRevision < 0;
-        }
-
-        /** The first revision of its batch that it leaves out; 0 if none. */
-        long nextRevision() {
-            return nextRevision;
-        }
-
-        /** The number of events. */
-        int count() {
-            return response.getEventsCount();
-        }
-
-        int sizeBytes() {
-            return sizeBytes;
-        }
-
-        /** The builder shares the list of events, it does not copy it. */
-        WatchResponse to(long watchId) {
-            return response.getWatchId() == watchId
-                    ? response
-                    : response.toBuilder().setWatchId(watchId).build();
-        }
-
-        void appendTo(WatchResponse.Builder merged) {
-            merged.setHeader(response.getHeader());
-            for (int i = 0; i < count(); i++) {
-                merged.addEvents(response.getEvents(i));
-            }
-        }
-
-        /** One more place holds it; returns whether it is the only one. */
-        boolean hold() {
-            return holders.getAndIncrement() == 0;
-        }
-
-        /** One place less holds it; returns whether none does now. */
-        boolean release() {
-            return holders.decrementAndGet() == 0;
-        }
-
-        /**
-         * Splits it as etcd does: a response that would reach {@code sizeBytesMax} is cut before the event that brings it
-         * there, but holds one event at least. All but the last are marked as fragments, and the mark counts for the size.
-         */
-        List<SharedResponse> split(long watchId, long sizeBytesMax) {
-            int idBytes =
-                    watchId == 0 ? 0 : CodedOutputStream.computeInt64Size(WatchResponse.WATCH_ID_FIELD_NUMBER, watchId);
-            if (sizeBytes + idBytes < sizeBytesMax || count() < 2) {
-                return List.of(this);
-            }
-            int emptyBytes =
-                    CodedOutputStream.computeMessageSize(WatchResponse.HEADER_FIELD_NUMBER, response.getHeader())
-                            + CodedOutputStream.computeBoolSize(WatchResponse.FRAGMENT_FIELD_NUMBER, true)
-                            + idBytes;
-            List<SharedResponse> parts = new ArrayList<>();
-            int from = 0;
-            long bytes = emptyBytes;
-            for (int i = 0; i < count(); i++) {
-                int eventBytes =
-                        CodedOutputStream.computeBytesSize(WatchResponse.EVENTS_FIELD_NUMBER, response.getEvents(i));
-                if (i > from && bytes + eventBytes >= sizeBytesMax) {
-                    parts.add(part(from, i, true));
-                    from = i;
-                    bytes = emptyBytes;
-                }
-                bytes += eventBytes;
-            }
-            parts.add(part(from, count(), false));
-            return parts;
-        }
-
-        private SharedResponse part(int from, int to, boolean fragment) {
-            return new SharedResponse(WatchResponse.newBuilder()
-                    .setHeader(response.getHeader())
-                    .setFragment(fragment)
-                    .addAllEvents(response.getEventsList().subList(from, to))
-                    .build());
         }
     }
 }

@@ -5,7 +5,6 @@ import io.garboard.core.mvcc.EventHistory;
 import io.garboard.core.mvcc.EventHistory.Batch;
 import io.garboard.core.mvcc.RevisionEvents;
 import io.garboard.core.watch.EventBatch.EncodedEvent;
-import io.garboard.core.watch.EventBatch.SharedResponse;
 import io.garboard.core.watch.WatcherGroup.RangeWatchers;
 import io.garboard.etcd.rpc.ResponseHeader;
 import io.garboard.etcd.wire.WatchResponse;
@@ -37,6 +36,7 @@ final class EventDispatcher {
     private final long fragmentBytes;
     private final WatchConfig config;
     private final WatchCounters counters;
+    private final WatchReads reads;
     /** The ranges that the events at hand fall into. */
     private final List<RangeWatchers> matched = new ArrayList<>();
 
@@ -48,7 +48,9 @@ final class EventDispatcher {
             EventHistory history,
             LongFunction<ResponseHeader> headers,
             WatchConfig config,
-            WatchCounters counters) {
+            WatchCounters counters,
+            WatchReads reads) {
+        this.reads = reads;
         this.watchers = watchers;
         this.history = history;
         this.headers = headers;
@@ -117,7 +119,10 @@ final class EventDispatcher {
     private void sendNew(ResponseHeader header, Watcher watcher) throws StorageException {
         SharedResponse response;
         try {
-            response = response(header, revision, watcher);
+            // Fragments are cut by their exact sizes.
+            SharedResponse deferred = watcher.range.events.deferred(
+                    header, watcher.variant, watcher.fragment ? fragmentBytes / 2 : revisionBytesMax(), reads);
+            response = deferred != null ? deferred : response(header, revision, watcher);
         } catch (StorageException e) {
             if (e.kind() != Kind.TRANSIENT) {
                 throw e;
@@ -135,11 +140,14 @@ final class EventDispatcher {
     }
 
     /** A large backlog of other clients reduces the limit, but never below one put with its previous value. */
-    private SharedResponse response(ResponseHeader header, long fromRevision, Watcher watcher) throws StorageException {
+    private long revisionBytesMax() {
         long backlogBytes = Math.max(0, counters.pendingBytes() - config.allResponseBytesMax() / 2);
-        long bytesMax = Math.max(2 * fragmentBytes, config.revisionBytesMax() - backlogBytes);
+        return Math.max(2 * fragmentBytes, config.revisionBytesMax() - backlogBytes);
+    }
+
+    private SharedResponse response(ResponseHeader header, long fromRevision, Watcher watcher) throws StorageException {
         return watcher.range.events.response(
-                header, fromRevision, watcher.variant, config.responseBytesMax(), bytesMax);
+                header, fromRevision, watcher.variant, config.responseBytesMax(), revisionBytesMax());
     }
 
     /** Clients take this for a compaction: they list again, and watch from there. */

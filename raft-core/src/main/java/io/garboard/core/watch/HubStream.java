@@ -3,7 +3,6 @@ package io.garboard.core.watch;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.WatchStream;
-import io.garboard.core.watch.EventBatch.SharedResponse;
 import io.garboard.core.watch.WatchRequestHandler.Request;
 import io.garboard.core.watch.WatchRequestHandler.RequestQueue;
 import io.garboard.etcd.rpc.WatchCreateRequest;
@@ -197,7 +196,7 @@ final class HubStream implements WatchStream {
                     return true;
                 }
                 enqueue(response, watchId, !evenIfFull && response.count() > 0);
-                wake = transportWaits;
+                wake = transportWaits && response.isComplete(onReady);
                 transportWaits = false;
             }
             if (wake) {
@@ -249,11 +248,16 @@ final class HubStream implements WatchStream {
             QueuedResponse next;
             boolean room;
             synchronized (this) {
-                next = queue.poll();
+                next = queue.peek();
                 if (next == null) {
                     transportWaits = true;
                     return null;
                 }
+                if (!next.isComplete(onReady)) {
+                    mergeable.remove(next.watchId(), next);
+                    return null;
+                }
+                queue.remove();
                 mergeable.remove(next.watchId(), next);
                 size -= next.parts().size();
                 bytes -= next.costBytes();

@@ -1,6 +1,5 @@
 package io.garboard.core.watch;
 
-import io.garboard.core.watch.EventBatch.SharedResponse;
 import io.garboard.etcd.rpc.ResponseHeader;
 import io.garboard.etcd.wire.WatchResponse;
 import java.util.Comparator;

@@ -1,6 +1,5 @@
 package io.garboard.core.watch;
 
-import io.garboard.core.watch.EventBatch.SharedResponse;
 import io.garboard.etcd.wire.WatchResponse;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,6 +11,7 @@ final class QueuedResponse {
     private final List<SharedResponse> parts = new ArrayList<>(1);
     private long sizeBytes;
     private long costBytes;
+    private int completeParts;
 
     QueuedResponse(long watchId) {
         this.watchId = watchId;
@@ -38,6 +38,14 @@ final class QueuedResponse {
     /** What it counts against the queue's limit. */
     long costBytes() {
         return costBytes;
+    }
+
+    /** If not, {@code onProgress} runs when it is worth asking again. */
+    boolean isComplete(Runnable onProgress) {
+        while (completeParts < parts.size() && parts.get(completeParts).isComplete(onProgress)) {
+            completeParts++;
+        }
+        return completeParts == parts.size();
     }
 
     /** All events, under the last part's header. */

@@ -42,6 +42,7 @@ public final class WatchHub implements WatchService {
     private final WatchCounters counters;
     private final PublishQueue published;
     private final OpenStreams streams;
+    private final WatchReads reads;
 
     private volatile @Nullable Loop loop;
     private volatile boolean closed;
@@ -81,7 +82,8 @@ public final class WatchHub implements WatchService {
         this.counters = new WatchCounters(heap);
         this.watchers = new WatcherGroup(counters);
         this.published = new PublishQueue(config);
-        this.dispatcher = new EventDispatcher(watchers, history, headers, config, counters);
+        this.reads = new WatchReads(faultHandler);
+        this.dispatcher = new EventDispatcher(watchers, history, headers, config, counters, reads);
         this.progress = new ProgressNotifier(dispatcher, headers, nanoClock, random, config);
         WatchRequestHandler handler = new WatchRequestHandler(
                 watchers,
@@ -93,11 +95,22 @@ public final class WatchHub implements WatchService {
                 () -> watchers.heapBytes() < config.watcherBytesMax() && heap.admitsWatcher());
         this.streams = new OpenStreams(watchers, handler, progress, counters);
         this.rights = new RightsMonitor(permissions, watchers, streams, history, headers);
-        this.catchUp = new CatchUp(watchers, dispatcher, history, headers, rights, config, counters, nanoClock);
+        this.catchUp = new CatchUp(
+                watchers,
+                dispatcher,
+                history,
+                headers,
+                rights,
+                config,
+                counters,
+                nanoClock,
+                reads.new Lane(),
+                this::wake);
     }
 
     /** Starts the loop that calls {@link #step} while there is work. Once. */
     public void start(MemberThreads threads) {
+        reads.start(threads);
         Loop started = threads.loop("watch", this::step);
         loop = started;
         started.start();
@@ -172,6 +185,7 @@ public final class WatchHub implements WatchService {
         if (running != null) {
             running.close();
         }
+        reads.close();
     }
 
     // ---- confined to the watch loop ----
@@ -189,6 +203,10 @@ public final class WatchHub implements WatchService {
         }
         try {
             dispatchPublished();
+            // Before a new watcher is confirmed, or its first events would have to be read back.
+            if (streams.isAnyScheduled()) {
+                watched = true;
+            }
             streams.step();
             if (closed) {
                 streams.endAll();

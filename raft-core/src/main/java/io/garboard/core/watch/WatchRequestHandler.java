@@ -3,7 +3,6 @@ package io.garboard.core.watch;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.mvcc.EventHistory;
 import io.garboard.core.mvcc.KeyRange;
-import io.garboard.core.watch.EventBatch.SharedResponse;
 import io.garboard.etcd.rpc.ResponseHeader;
 import io.garboard.etcd.rpc.WatchCreateRequest;
 import io.garboard.etcd.wire.WatchResponse;

@@ -76,6 +76,7 @@ class MvccModelTest {
         List<RevisionEvents> published = new ArrayList<>();
         for (int step = 0; step < STEPS; step++) {
             requests.revision = model.revision;
+            store.hashCompactionsUpTo(step / 100 % 3 == 0 ? Long.MAX_VALUE : -1);
             batch(random, requests, published);
             read(requests.range());
             TxnRequest txn = requests.txn();

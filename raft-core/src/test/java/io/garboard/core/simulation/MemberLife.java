@@ -55,7 +55,7 @@ final class MemberLife implements SimulatedThreads.Planner {
 
     private boolean raftPlanned;
     private boolean applyPlanned;
-    private long raftBusyUntilNanos;
+    long raftBusyUntilNanos;
     long fsyncEndsNanos;
     private long raftTurn;
     private long applyTurn;
@@ -168,6 +168,9 @@ final class MemberLife implements SimulatedThreads.Planner {
                 name + " has lost entries, though its disk has kept everything");
         simulation.invariants.started(member.id, driver.log());
         logWatch = new LogWatch(member.id, simulation.invariants, simulation.truth, driver.log());
+        if (simulation.seed % 2 == 1) {
+            MemberDriver.store(local()).hashCompactionsUpTo(-1);
+        }
         if (!MemberDriver.store(local()).hasReadAllRows()) {
             simulation.storedIndexes++;
         }

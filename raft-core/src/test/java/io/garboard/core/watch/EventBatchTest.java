@@ -3,7 +3,6 @@ package io.garboard.core.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.garboard.core.watch.EventBatch.SharedResponse;
 import io.garboard.etcd.rpc.ResponseHeader;
 import io.garboard.etcd.wire.WatchResponse;
 import java.util.ArrayList;

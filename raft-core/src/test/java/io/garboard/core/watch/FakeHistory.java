@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A key space in memory that remembers everything, and pretends to have forgotten what is compacted. */
@@ -29,6 +30,7 @@ final class FakeHistory implements EventHistory {
     private final Map<String, KeyValue> live = new HashMap<>();
     private final Map<String, Revision> places = new HashMap<>();
     private final Map<Revision, byte[]> rows = new HashMap<>();
+    volatile Consumer<Revision> beforeRow = revision -> {};
     private long compacted = -1;
     private BooleanSupplier fails = () -> false;
 
@@ -74,7 +76,11 @@ final class FakeHistory implements EventHistory {
             expected.setPrevKv(before);
         }
         Event event = new Event(
-                type, key.getBytes(StandardCharsets.ISO_8859_1), row.build().toByteArray(), beforeAt);
+                type,
+                key.getBytes(StandardCharsets.ISO_8859_1),
+                row.build().toByteArray(),
+                beforeAt,
+                before == null ? 0 : before.getSerializedSize());
         return new Change(key, event, expected.build());
     }
 
@@ -114,9 +120,12 @@ final class FakeHistory implements EventHistory {
     }
 
     @Override
-    public synchronized byte @Nullable [] row(Revision revision) throws StorageException {
-        failNowAndThen();
-        return rows.get(revision);
+    public byte @Nullable [] row(Revision revision) throws StorageException {
+        beforeRow.accept(revision);
+        synchronized (this) {
+            failNowAndThen();
+            return rows.get(revision);
+        }
     }
 
     private void failNowAndThen() throws StorageException {

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
  */
 class WatchHubModelTest {
 
-    private static final int SEEDS = 400;
+    private static final int SEEDS = 500;
     private static final int ACTIONS = 600;
 
     @Test

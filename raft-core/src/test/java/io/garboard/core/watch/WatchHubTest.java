@@ -21,12 +21,16 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class WatchHubTest {
 
@@ -417,5 +421,80 @@ class WatchHubTest {
             reading.join(30_000);
             assertThat(reading.isAlive()).isFalse();
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    @Timeout(120)
+    void a_cold_previous_value_delays_only_its_own_stream(boolean catchesUp) throws Exception {
+        put("lease", "old");
+        List<RevisionEvents> pods = new ArrayList<>();
+        put("pod", "old");
+        CompletableFuture<Void> disk = new CompletableFuture<>();
+        Semaphore blocked = new Semaphore(0);
+        history.beforeRow = revision -> {
+            if (revision.main() > 2) {
+                blocked.release();
+                disk.join();
+            }
+        };
+        WatchHub hub = hub(WatchConfig.DEFAULT);
+        hub.start(MemberThreads.system());
+        Semaphore podsReady = new Semaphore(0);
+        Semaphore leasesReady = new Semaphore(0);
+        try {
+            WatchStream cold = hub.open(INTERNAL, podsReady::release);
+            WatchStream warm = hub.open(INTERNAL, leasesReady::release);
+            WatchCreateRequest watchPods =
+                    watch("pod").setPrevKv(true).setStartRevision(4).build();
+            warm.create(watch("lease").setPrevKv(true).build());
+            assertThat(next(warm, leasesReady).getCreated()).isTrue();
+
+            if (!catchesUp) {
+                cold.create(watchPods);
+                assertThat(next(cold, podsReady).getCreated()).isTrue();
+            }
+            for (int i = 0; i < 40; i++) {
+                pods.add(put("pod", "v" + i));
+            }
+            hub.publish(pods);
+            if (catchesUp) {
+                warm.requestProgress();
+                next(warm, leasesReady);
+                cold.create(watchPods);
+                assertThat(next(cold, podsReady).getCreated()).isTrue();
+            }
+            blocked.acquire();
+            hub.publish(List.of(put("lease", "new")));
+
+            assertThat(io.garboard.etcd.mvcc.Event.parseFrom(
+                                    next(warm, leasesReady).getEvents(0))
+                            .getPrevKv()
+                            .getModRevision())
+                    .isEqualTo(2);
+            assertThat(cold.poll()).isNull();
+            disk.complete(null);
+            for (int revision = 4; revision < 44; ) {
+                for (ByteString event : next(cold, podsReady).getEventsList()) {
+                    assertThat(event)
+                            .isEqualTo(history.revisions
+                                    .get(revision++)
+                                    .get(0)
+                                    .expected()
+                                    .toByteString());
+                }
+            }
+        } finally {
+            disk.complete(null);
+            hub.close();
+        }
+    }
+
+    private static WatchResponse next(WatchStream stream, Semaphore ready) throws InterruptedException {
+        WatchResponse response;
+        while ((response = stream.poll()) == null) {
+            ready.acquire();
+        }
+        return response;
     }
 }

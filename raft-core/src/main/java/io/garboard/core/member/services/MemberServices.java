@@ -54,7 +54,8 @@ public final class MemberServices {
                 command -> environment.commands().neededBy().applyAsInt(command)
                         <= state.members().commandFormat(),
                 state.authorization());
-        reads = new ReadThreads(environment.threads(), config.readThreads(), state.answers(), faults);
+        reads = new ReadThreads(
+                environment.threads(), config.readThreads(), state.answers(), environment.nanoClock(), faults);
         space = new MemberSpace(config, environment, state, node, proposals, scheduler);
         clientSnapshots = new ClientSnapshots(environment.threads(), state.storage(), faults);
         leaderRequests = new LeaderRequests(node, network, scheduler, config.requestMillis());

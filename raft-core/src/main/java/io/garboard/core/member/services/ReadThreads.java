@@ -13,11 +13,12 @@ import io.garboard.core.task.Worker;
 import io.garboard.spi.storage.StorageException;
 import io.garboard.spi.storage.StorageException.Kind;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs short reads inline, and long ones on a pool that serves callers round-robin. A full queue rejects a read with
+ * Runs short reads inline unless they tend to wait for the disk, and long ones on a pool that serves callers round-robin. A full queue rejects a read with
  * {@code too many requests}. A client with too many unsent responses waits until there is
  * {@link io.garboard.core.service.AnswerRoom room}. Any thread.
  */
@@ -36,6 +37,12 @@ final class ReadThreads implements AutoCloseable {
     private static final int QUEUED_MAX = 16_384;
     private static final int QUEUED_PER_CALLER_MAX = 1_024;
     private static final long CLOSE_MILLIS = 5_000;
+    private static final int SHORT_THREADS = 8;
+
+    /** A short read that takes this long has probably waited for the disk. */
+    private static final long SLOW_NANOS = 250_000;
+
+    private static final int SLOW_SHARE_MAX = 64;
 
     /** Invariant: has one {@link #runNext} task for each queued read. */
     private final Worker worker;
@@ -43,8 +50,16 @@ final class ReadThreads implements AutoCloseable {
     private final FairQueue<Caller, Waiting> queue = new FairQueue<>(QUEUED_PER_CALLER_MAX, QUEUED_MAX);
     private final AnswerBudget.Pool budgets;
     private final FaultHandler faults;
+    private final LongSupplier nanoClock;
+    private final Worker shortReads;
 
-    ReadThreads(MemberThreads threads, int count, AnswerBudget.Pool budgets, FaultHandler faults) {
+    /** Among the recent short reads, in 1024ths. Threads may lose each other's updates. */
+    private volatile int slowShare;
+
+    ReadThreads(
+            MemberThreads threads, int count, AnswerBudget.Pool budgets, LongSupplier nanoClock, FaultHandler faults) {
+        this.nanoClock = nanoClock;
+        this.shortReads = threads.worker("short-read", SHORT_THREADS, QUEUED_MAX);
         this.worker = threads.worker("read", count, QUEUED_MAX);
         this.budgets = budgets;
         this.faults = faults;
@@ -58,16 +73,36 @@ final class ReadThreads implements AutoCloseable {
     <T> void read(RequestContext context, boolean isLong, Read<T> read, ResponseCallback<T> callback) {
         if (isLong) {
             execute(context.caller(), callback, () -> readNow(context, true, read, callback));
-        } else {
+        } else if (context.isInternal()) {
             readNow(context, false, read, callback);
+        } else if (slowShare <= SLOW_SHARE_MAX) {
+            // A read index completes on the apply loop.
+            callback.execute(() -> readNow(context, false, read, callback));
+        } else {
+            try {
+                shortReads.execute(() -> readNow(context, false, read, callback));
+            } catch (RejectedExecutionException e) {
+                callback.fail(shortReads.isClosed() ? EtcdError.STOPPED : EtcdError.TOO_MANY_REQUESTS);
+            }
         }
+    }
+
+    private <T> Result<T> timed(Read<T> read, AnswerBudget budget) throws StorageException {
+        long startNanos = nanoClock.getAsLong();
+        Result<T> result = read.execute(budget);
+        int before = slowShare;
+        int after = before * 31 / 32 + (nanoClock.getAsLong() - startNanos > SLOW_NANOS ? 32 : 0);
+        if (after != before) {
+            slowShare = after;
+        }
+        return result;
     }
 
     private <T> void readNow(RequestContext context, boolean isLong, Read<T> read, ResponseCallback<T> callback) {
         if (context.isEnded()) {
             callback.fail(EtcdError.REQUEST_CANCELED);
         } else if (context.room().isFree(isLong, () -> read(context, isLong, read, callback))) {
-            answer(read, callback);
+            answer(isLong ? read : budget -> timed(read, budget), callback);
         }
     }
 
@@ -134,5 +169,6 @@ final class ReadThreads implements AutoCloseable {
     @Override
     public void close() {
         worker.close(CLOSE_MILLIS);
+        shortReads.close(CLOSE_MILLIS);
     }
 }

@@ -57,6 +57,9 @@ public record MemberState(
         RequestTimer timer,
         HeapBudget heap) {
 
+    /** Only HashKV of a compacted revision then uses the hash, which is not worth reading a large store. */
+    private static final long CHEAP_HASH_BYTES = 16 << 20;
+
     /** Loads all state from the engine, and throws if any of it is unreadable. */
     public static MemberState open(
             MemberConfig config,
@@ -110,6 +113,9 @@ public record MemberState(
             verifyOtherTables(view);
         }
         MvccStore store = new MvccStore(storage, lessor);
+        if (config.cluster().compactHashCheckInterval().isZero()) {
+            store.hashCompactionsUpTo(CHEAP_HASH_BYTES);
+        }
         checkComplete(engine, storage.committed(), store, members);
         QuotaStore quotas = new QuotaStore(alarms, store);
         try (ReadView view = engine.openReadView()) {

@@ -1,0 +1,84 @@
+package io.garboard.core.watch;
+
+import io.garboard.core.node.FaultHandler;
+import io.garboard.core.task.MemberThreads;
+import io.garboard.core.task.Worker;
+import io.garboard.spi.storage.StorageException;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import org.jspecify.annotations.Nullable;
+
+/** Reads the backend for the watch loop, which must not wait for the disk. Until it is started, reads run inline. */
+final class WatchReads {
+    private static final int THREADS = 16;
+    private static final int THREADS_PER_LANE = 4;
+    private static final long RETRY_NANOS = 10_000_000;
+    private static final long CLOSE_MILLIS = 5_000;
+
+    interface Read {
+        void run() throws StorageException;
+    }
+
+    private final FaultHandler faults;
+    private volatile @Nullable Worker worker;
+
+    WatchReads(FaultHandler faults) {
+        this.faults = faults;
+    }
+
+    void start(MemberThreads threads) {
+        worker = threads.worker("watch-read", THREADS, Integer.MAX_VALUE);
+    }
+
+    void close() {
+        Worker running = worker;
+        if (running != null) {
+            running.close(CLOSE_MILLIS);
+        }
+    }
+
+    /** The reads of one key range. It gets only some of the threads, so a cold range does not delay the others. */
+    final class Lane {
+        private final Queue<Read> waiting = new ArrayDeque<>(1);
+        private int threads;
+
+        /** On the watch loop. A read in the background is repeated after a transient error. */
+        void submit(Read read) throws StorageException {
+            Worker pool = worker;
+            if (pool == null) {
+                read.run();
+                return;
+            }
+            synchronized (this) {
+                if (threads == THREADS_PER_LANE) {
+                    waiting.add(read);
+                    return;
+                }
+                threads++;
+            }
+            pool.execute(() -> drain(pool, read));
+        }
+
+        private void drain(Worker pool, Read first) {
+            for (Read read = first; read != null && !pool.isClosed(); read = next()) {
+                try {
+                    read.run();
+                } catch (StorageException | RuntimeException e) {
+                    Read failed = read;
+                    if (e instanceof StorageException error && error.kind() == StorageException.Kind.TRANSIENT) {
+                        pool.executeAfter(RETRY_NANOS, () -> drain(pool, failed));
+                    } else if (!pool.isClosed()) {
+                        faults.halt("the history of changes cannot be read for watchers", e);
+                    }
+                    return;
+                }
+            }
+        }
+
+        private synchronized @Nullable Read next() {
+            Read read = waiting.poll();
+            threads -= read == null ? 1 : 0;
+            return read;
+        }
+    }
+}
