@@ -44,6 +44,14 @@ final class Comparison implements AutoCloseable {
     static @Nullable Comparison at(long revision, Cluster source, Cluster target) throws IOException {
         HashKVResponse expected = source.hash(revision);
         HashKVResponse found = target.hash(revision);
+        if (expected != null
+                && found != null
+                && expected.getCompactRevision() != found.getCompactRevision()
+                && Math.max(expected.getCompactRevision(), found.getCompactRevision()) == revision) {
+            // One side may have answered with the hash that its compaction took, which a large Garboard does not keep.
+            expected = currentHash(source, revision);
+            found = currentHash(target, revision);
+        }
         if (expected == null || found == null || expected.getCompactRevision() != found.getCompactRevision()) {
             return null;
         }
@@ -54,6 +62,11 @@ final class Comparison implements AutoCloseable {
                     + ". Restart the migration from a new snapshot");
         }
         return new Comparison(source, target, revision);
+    }
+
+    private static @Nullable HashKVResponse currentHash(Cluster cluster, long revision) throws IOException {
+        HashKVResponse hash = cluster.hash(0);
+        return hash != null && hash.getHeader().getRevision() == revision ? hash : null;
     }
 
     /** Takes the next change of the source. */

@@ -69,6 +69,7 @@ final class FakeEtcd {
 
     long compacted;
     boolean isDown;
+    boolean remembersHash;
 
     private final long id;
     private final Map<ByteString, KeyValue> rows = new TreeMap<>(ByteString.unsignedLexicographicalComparator());
@@ -131,8 +132,10 @@ final class FakeEtcd {
             return CompactionResponse.getDefaultInstance();
         } else if (request instanceof HashKVRequest hash) {
             return HashKVResponse.newBuilder()
-                    .setCompactRevision(compacted)
-                    .setHash(at(hash.getRevision()).hashCode())
+                    .setHeader(ResponseHeader.newBuilder().setRevision(history.size() - 1L))
+                    .setCompactRevision(remembersHash && hash.getRevision() == compacted ? -1 : compacted)
+                    .setHash(at(hash.getRevision() == 0 ? history.size() - 1L : hash.getRevision())
+                            .hashCode())
                     .build();
         } else if (request instanceof AlarmRequest alarm) {
             return alarm(alarm);
