@@ -4,9 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.garboard.config.ListenUrl;
 import io.garboard.etcd.rpc.KVGrpc.KVBlockingStub;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.RangeRequest;
+import io.garboard.proxy.fake.FakeMember;
+import io.garboard.proxy.metrics.MetricsRegistry;
+import io.garboard.proxy.transport.EventLoops;
 import io.netty.handler.codec.http2.Http2Headers;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -19,8 +23,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -322,6 +329,42 @@ final class ConnectionLimitsTest {
                 headers = client.decode(client.readUntil(RawHttp2.HEADERS));
             }
             assertThat(headers.get("grpc-message").toString()).contains("the request was applied");
+        }
+    }
+
+    @Test
+    @Timeout(120)
+    void aBlockedReadDoesNotStopProbesOrMetrics() throws Exception {
+        CompletableFuture<Void> disk = new CompletableFuture<>();
+        CountDownLatch blocked = new CountDownLatch(1);
+        EventLoops loops = new EventLoops(1, "blocked");
+        List<ListenUrl> anyPort = List.of(ListenUrl.parse("http://127.0.0.1:0"));
+        ProxyConfig config = ProxyConfig.builder(RunningProxy.VERSIONS)
+                .clientUrls(anyPort)
+                .metricsUrls(anyPort)
+                .build();
+        ProxyServer server = new ProxyServer(config, loops, new FakeMember(), new MetricsRegistry(), null, null, null);
+        try {
+            server.start();
+            loops.group().execute(() -> {
+                blocked.countDown();
+                disk.join();
+            });
+            blocked.await();
+
+            for (String path : List.of("/livez", "/readyz", "/metrics")) {
+                try (Socket probe = connect(server.metricsUrls().get(0).port())) {
+                    probe.getOutputStream()
+                            .write(("GET " + path + " HTTP/1.1\r\nHost: localhost\r\n\r\n")
+                                    .getBytes(StandardCharsets.US_ASCII));
+                    assertThat(probe.getInputStream().readNBytes(12))
+                            .asString(StandardCharsets.US_ASCII)
+                            .isEqualTo("HTTP/1.1 200");
+                }
+            }
+        } finally {
+            disk.complete(null);
+            server.stop();
         }
     }
 }

@@ -10,6 +10,7 @@ final class MappedPages {
     static final int REQUEST_BYTES = 128 << 10;
 
     private static final int MADV_WILLNEED = 3;
+    private static final int MADV_POPULATE_READ = 22;
 
     /** A smaller value lies in its leaf, which LMDB has read to find it. */
     private static final int OVERFLOW_BYTES_MIN = 2000;
@@ -17,19 +18,16 @@ final class MappedPages {
     private MappedPages() {}
 
     static boolean hasOwnPages(NativeBytes value) {
-        return value.sizeBytes() >= OVERFLOW_BYTES_MIN;
+        return value.sizeBytes() >= OVERFLOW_BYTES_MIN && value.sizeBytes() <= NativeBytes.WINDOW_VALUE_BYTES_MAX;
     }
 
     /** Call it before a value is copied. Its pages are read together, and not one by one. */
     static void load(NativeBytes value) {
-        if (!hasOwnPages(value)) {
-            return;
-        }
-        long end = value.address() + value.sizeBytes();
-        if (value.address() / PAGE_BYTES != (end - 1) / PAGE_BYTES && !isResident(value)) {
+        if (hasOwnPages(value) && !isResident(value)) {
+            long end = value.address() + value.sizeBytes();
             request(value.address(), end);
+            await(value.address(), end);
         }
-        await(value.address(), end);
     }
 
     static boolean isResident(NativeBytes value) {
@@ -59,7 +57,16 @@ final class MappedPages {
      */
     static void await(long start, long end) {
         Memory memory = SystemMemory.get();
-        for (long at = start - start % PAGE_BYTES; memory != null && at < end; at += PAGE_BYTES) {
+        if (memory == null) {
+            return;
+        }
+        long first = pageOf(memory, start);
+        // After an I/O error the copy reports it. Only a kernel before 5.14 rejects the empty range too.
+        if (memory.madvise(first, end - first, MADV_POPULATE_READ) == 0
+                || memory.madvise(first, 0, MADV_POPULATE_READ) == 0) {
+            return;
+        }
+        for (long at = first; at < end; at += PAGE_BYTES) {
             var unused = memory.memchr(at, 0, 1);
         }
     }

@@ -29,7 +29,7 @@ final class NativeBytes {
      */
     private static final int WINDOW_BITS = 30;
 
-    private static final int WINDOW_VALUE_BYTES_MAX = 1 << WINDOW_BITS;
+    static final int WINDOW_VALUE_BYTES_MAX = 1 << WINDOW_BITS;
 
     private @Nullable Pointer own;
     private int capacityBytes;

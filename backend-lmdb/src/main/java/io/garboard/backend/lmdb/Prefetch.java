@@ -75,12 +75,15 @@ final class Prefetch {
             return;
         }
         usedBytes += value.sizeBytes();
+        if (--valuesAhead >= 0 || MappedPages.isResident(value)) {
+            return;
+        }
         long end = value.address() + value.sizeBytes();
-        boolean requested = value.address() > leaf && end <= windowEnd;
-        if (--valuesAhead < 0 && !requested && !MappedPages.isResident(value)) {
+        if (value.address() > leaf && end <= windowEnd) {
+            MappedPages.await(value.address(), end);
+        } else {
             lookAhead(table, txn, cursor.key());
         }
-        MappedPages.await(value.address(), end);
     }
 
     private void lookAhead(Dbi<NativeBytes> table, Txn<NativeBytes> txn, NativeBytes key) {

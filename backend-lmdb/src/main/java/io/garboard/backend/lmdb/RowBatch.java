@@ -22,6 +22,7 @@ final class RowBatch {
     private final int indexBits;
     private final long[] addresses;
     private final int[] sizesBytes;
+    private boolean cold;
 
     /** @param keys short ones, in the order in which their values are wanted */
     RowBatch(List<byte[]> keys) {
@@ -71,7 +72,7 @@ final class RowBatch {
     int find(Reader reader, Dbi<NativeBytes> table) {
         int found = order.length;
         Prefetch prefetch = new Prefetch();
-        boolean cold = false;
+
         int large = 0;
         for (long place : order) {
             int index = (int) (place & ((1L << indexBits) - 1));
@@ -99,7 +100,9 @@ final class RowBatch {
         NativeBytes value = new NativeBytes();
         for (int i = 0; i < count; i++) {
             value.pointAt(addresses[i], sizesBytes[i]);
-            MappedPages.load(value);
+            if (cold || count < SAMPLE_ROWS || sizesBytes[i] > MappedPages.REQUEST_BYTES / 4) {
+                MappedPages.load(value);
+            }
             value.copyTo(target);
         }
     }

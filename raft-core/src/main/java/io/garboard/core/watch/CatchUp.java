@@ -26,6 +26,9 @@ final class CatchUp {
     private static final long SMALL_BATCH_BYTES = 16 << 10;
     private static final long RETRY_NANOS = 10_000_000L;
 
+    /** These are read on the loop. Otherwise steady writes could keep a watcher a step behind for ever. */
+    private static final int LAST_REVISIONS = 16;
+
     private final WatcherGroup watchers;
     private final EventDispatcher dispatcher;
     private final EventHistory history;
@@ -113,7 +116,12 @@ final class CatchUp {
         // While the streams' queues hold as much as they may, little of a long batch would find room.
         boolean crowded = counters.isCrowded(config);
         Fetch next = new Fetch(first, crowded ? SMALL_BATCH_BYTES : config.historyBytesMax());
-        lane.submit(next);
+        if (dispatcher.revision() - from < LAST_REVISIONS) {
+            next.read();
+            next.done = true;
+        } else {
+            lane.submit(next);
+        }
         fetch = next;
     }
 
@@ -136,8 +144,7 @@ final class CatchUp {
             this.oneRange = from == oversizedRevision;
         }
 
-        @Override
-        public void run() throws StorageException {
+        void read() throws StorageException {
             if (!oneRange) {
                 batch = history.read(from, config.historyRevisionsMax(), bytesMax);
                 oneRange = batch != null && batch.oversized();
@@ -145,6 +152,11 @@ final class CatchUp {
             if (oneRange) {
                 batch = history.read(from, first.range.range);
             }
+        }
+
+        @Override
+        public void run() throws StorageException {
+            read();
             if (batch != null && Watcher.wantsPrevious(first.variant)) {
                 cachePrevious(batch);
             }

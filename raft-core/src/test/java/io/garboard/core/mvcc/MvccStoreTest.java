@@ -8,6 +8,7 @@ import io.garboard.core.error.EtcdError;
 import io.garboard.core.metrics.DurationObserver;
 import io.garboard.core.storage.BufferLimits;
 import io.garboard.core.storage.BufferedStorage;
+import io.garboard.core.storage.CountedValues;
 import io.garboard.core.storage.EngineCommitLoop;
 import io.garboard.core.storage.InMemoryStorage;
 import io.garboard.core.storage.StorageFaultListener.Decision;
@@ -28,12 +29,13 @@ class MvccStoreTest {
 
     private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
+    private final CountedValues engine = new CountedValues(new InMemoryStorage());
     private final BufferedStorage storage;
     private final MvccStore store;
 
     MvccStoreTest() throws StorageException {
         EngineCommitLoop commits = new EngineCommitLoop(DurationObserver.NONE, (failure, attempts) -> Decision.STOP);
-        storage = new BufferedStorage(new InMemoryStorage(), BufferLimits.DEFAULT, commits);
+        storage = new BufferedStorage(engine, BufferLimits.DEFAULT, commits);
         store = new MvccStore(storage, new ModelLeases(Set.of(5L)));
     }
 
@@ -236,5 +238,20 @@ class MvccStoreTest {
         assertThatThrownBy(store::beginBatch).isInstanceOf(IllegalStateException.class);
         assertThatThrownBy(() -> store.compactStep(1)).isInstanceOf(IllegalStateException.class);
         store.endBatch();
+    }
+
+    @Test
+    void a_compaction_without_a_hash_reads_only_what_it_removes() throws Exception {
+        for (int i = 0; i < 1_030; i++) {
+            putAlone("k" + i % 1_000, "v");
+        }
+        storage.flush().get();
+        store.hashCompactionsUpTo(-1);
+        int before = engine.gets() + engine.values();
+
+        assertThat(compact(store.currentRevision()).isOk()).isTrue();
+
+        assertThat(engine.gets() + engine.values() - before).isEqualTo(30);
+        assertThat(store.compactionHashes()).isEmpty();
     }
 }

@@ -18,7 +18,7 @@ public final class CountedValues extends ForwardingStorage {
     }
 
     /** By scans. */
-    int values() {
+    public int values() {
         return values;
     }
 

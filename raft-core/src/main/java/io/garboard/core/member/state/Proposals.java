@@ -51,7 +51,7 @@ public final class Proposals {
         propose(context, command, false, callback);
     }
 
-    /** @param urgent whether it passes the commands that are queued */
+    /** The same, ahead of the queued commands if it is {@code urgent}. */
     public <T extends MessageLite> void propose(
             RequestContext context, Command command, boolean urgent, ResponseCallback<T> callback) {
         Result<AuthInfo> caller = authorization.caller(context);

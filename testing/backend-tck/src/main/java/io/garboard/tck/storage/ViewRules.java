@@ -329,6 +329,7 @@ abstract class ViewRules extends Rules {
             while (cursor.next()) {
                 cursor.value(taken);
                 arrays.add(Bytes.of(cursor.value()));
+                assertThat(cursor.valueSize()).isEqualTo(cursor.value().length);
             }
         }
         assertThat(arrays).hasSize(model.rows(OTHER).size() + 1);
