@@ -175,7 +175,7 @@ final class RangeStreamTest {
     @Test
     void anUpstreamIsNotAskedToCountTheRestForEachChunk() {
         RangeResponse whole = kv.range(all().build());
-        PROXY.member.kv.usesBuffer = false;
+        PROXY.member.kv.countsByScanning = true;
         try {
             PROXY.member.kv.ranges.clear();
             List<RangeResponse> chunks = chunks(all().build());
@@ -187,7 +187,7 @@ final class RangeStreamTest {
                     .filteredOn(range -> range.getRangeEnd().equals(all().getRangeEnd()))
                     .hasSize(5);
         } finally {
-            PROXY.member.kv.usesBuffer = true;
+            PROXY.member.kv.countsByScanning = false;
         }
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -38,6 +39,23 @@ final class DivergenceTest {
             assertThatThrownBy(migration::follow)
                     .isInstanceOf(IOException.class)
                     .hasMessageContainingAll("a lease expired", "--wait");
+        }
+    }
+
+    @Test
+    void idleClustersThatAreCompactedAtTheirHeadCanBeCompared() throws IOException {
+        FakeEtcd source = new FakeEtcd(1);
+        source.put("k", "v", 0);
+        FakeEtcd target = source.restoreAs(2);
+        source.compacted = source.revision();
+        target.compacted = source.revision();
+        source.remembersHash = true;
+
+        try (Comparison comparison = Comparison.at(
+                source.revision(),
+                FakeConnection.to("source", source, message -> {}),
+                FakeConnection.to("target", target, message -> {}))) {
+            assertThat(comparison).isNotNull();
         }
     }
 }

@@ -45,7 +45,10 @@ public final class FakeKv implements KvService {
     /** More rows than this are too large an answer, if they are not put into a buffer. */
     public volatile int rowsMax = Integer.MAX_VALUE;
 
-    /** A member does, and an upstream does not. */
+    /** As an upstream etcd does. */
+    public volatile boolean countsByScanning;
+
+    /** If not, rows come on the heap. */
     public volatile boolean usesBuffer = true;
 
     /** If set, thrown at the caller. */
@@ -230,5 +233,10 @@ public final class FakeKv implements KvService {
         answer(
                 callback,
                 () -> CompactionResponse.newBuilder().setHeader(member.header()).build());
+    }
+
+    @Override
+    public boolean countsByScanning() {
+        return countsByScanning;
     }
 }

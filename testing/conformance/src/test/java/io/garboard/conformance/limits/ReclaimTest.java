@@ -139,12 +139,13 @@ class ReclaimTest {
             assertThat(etcdctl.insist("--user=guest:secret", "put", "/registry/pods/a/new", "v")
                             .err())
                     .contains("permission denied");
-            assertThat(etcdctl.insist("--user=root:secret", "put", SECRETS + "0", "v")
-                            .err())
-                    .isEmpty();
             assertThat(etcdctl.insist("--user=root:secret", "put", SECRETS + "new", "v")
                             .err())
                     .contains(NO_SPACE);
+            // Last, since the smaller value can release the offender.
+            assertThat(etcdctl.insist("--user=root:secret", "put", SECRETS + "0", "v")
+                            .err())
+                    .isEmpty();
         }
     }
 
