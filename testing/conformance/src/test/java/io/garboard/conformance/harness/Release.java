@@ -13,7 +13,8 @@ public enum Release {
     SECOND("682fa369"),
     THIRD("e2e8ca05"),
     FOURTH("8bd89a11"),
-    FIFTH("c64d92b7");
+    FIFTH("c64d92b7"),
+    SIXTH("4cf03774");
 
     private final String commit;
 

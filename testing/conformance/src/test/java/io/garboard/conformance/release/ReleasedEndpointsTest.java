@@ -44,6 +44,7 @@ class ReleasedEndpointsTest {
             member.startWithoutWaiting("--console-listen-url=" + console);
             member.awaitReady();
             new Etcdctl(member.endpoint()).insist("put", "secrets/a", "b");
+            new Etcdctl(member.endpoint()).insist("put", "/registry/pods/a/b", "c");
             assertThat(send(member.endpoint() + "/v3/never/released").statusCode())
                     .isEqualTo(404);
             assertThat(send(console + "/v3/never/released").statusCode()).isEqualTo(404);
