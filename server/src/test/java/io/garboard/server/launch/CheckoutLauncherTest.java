@@ -1,0 +1,83 @@
+package io.garboard.server.launch;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The launcher in a built checkout, with a script in Java's place that PATH reaches through a shim. */
+class CheckoutLauncherTest {
+
+    private static final String JAVA = """
+            #!/bin/sh
+            home=${0%/bin/java}
+            case $* in
+              *-XshowSettings*) echo "    java.home = $home" >&2; exit ;;
+              *+IgnoreUnrecognizedVMOptions*) ;;
+              *TrimNativeHeapInterval*) [ ! -e "$home/early" ] || { echo "Unrecognized VM option"; exit 1; } ;;
+            esac
+            for option; do
+              case $option in -XX:ArchiveClassesAtExit=*) sleep 1; echo >>"$home/rehearsals"; : >"${option#*=}" ;; esac
+            done
+            echo "started $*"
+            """;
+
+    @TempDir
+    private Path root;
+
+    @BeforeEach
+    void createCheckout() throws IOException {
+        write("bin/garboard", Files.readString(Path.of("../bin/garboard")));
+        write("server/target/garboard/garboard.jar", "");
+        write("jdk/release", "JAVA_VERSION=\"21\"\n");
+        write("jdk/bin/java", JAVA);
+        write("manager/shims/java", "#!/bin/sh\nexec '" + root + "/jdk/bin/java' \"$@\"\n");
+    }
+
+    @Test
+    void unknownFlagsAreIgnoredOnlyIfTheJvmLacksOneOfOurs() throws IOException {
+        assertThat(output(launch("version"))).startsWith("started").doesNotContain("IgnoreUnrecognized");
+        write("jdk/early", "");
+        assertThat(output(launch("version"))).startsWith("started");
+    }
+
+    @Test
+    void aShimWithoutAJdkIsReportedWithItsOwnWords() throws IOException {
+        write("manager/shims/java", "#!/bin/sh\necho 'No version is set' >&2; exit 126\n");
+        assertThat(output(launch("version"))).contains("set JAVA_HOME", "No version is set");
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void launchersThatStartTogetherShareOneClassArchive() throws IOException {
+        for (Process launcher : List.of(launch("server"), launch("server"), launch("server"))) {
+            assertThat(output(launcher)).contains("-XX:SharedArchiveFile=");
+        }
+        assertThat(Files.readAllLines(root.resolve("jdk/rehearsals"))).hasSize(1);
+    }
+
+    private Process launch(String command) throws IOException {
+        ProcessBuilder launcher = new ProcessBuilder("sh", root + "/bin/garboard", command);
+        launcher.environment().clear();
+        launcher.environment().put("PATH", root + "/manager/shims:" + System.getenv("PATH"));
+        return launcher.redirectErrorStream(true).start();
+    }
+
+    private static String output(Process process) throws IOException {
+        return new String(process.getInputStream().readAllBytes(), UTF_8);
+    }
+
+    private void write(String name, String text) throws IOException {
+        Path file = root.resolve(name);
+        Files.createDirectories(file.getParent());
+        Files.writeString(file, text).toFile().setExecutable(true);
+    }
+}
