@@ -57,7 +57,7 @@ spec:
       # An hour, because a change of backend converts the data first.
       startupProbe: {httpGet: {path: "/readyz?exclude=encryption", port: 2381}, periodSeconds: 2, timeoutSeconds: 15, failureThreshold: 1800}
       livenessProbe: {httpGet: {path: /livez, port: 2381}, timeoutSeconds: 15, failureThreshold: 8}
-      readinessProbe: {httpGet: {path: /readyz, port: 2381}, timeoutSeconds: 15}
+      readinessProbe: {httpGet: {path: "/readyz?strict", port: 2381}, timeoutSeconds: 15}
       resources: {requests: {cpu: 250m}, limits: {memory: 1Gi}}
       securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
       volumeMounts:

@@ -94,7 +94,7 @@
   {{- /* It ignores the keyring, since the key service may need that API server. */}}
   startupProbe: {httpGet: {path: {{ $sidecar | ternary (quote "/readyz?exclude=encryption") $live }}, port: {{ $metrics }}}, periodSeconds: 2, timeoutSeconds: 15, failureThreshold: 1800}
   livenessProbe: {httpGet: {path: {{ $live }}, port: {{ $metrics }}}, timeoutSeconds: 15, failureThreshold: 8}
-  readinessProbe: {httpGet: {path: {{ if $v.readyWithoutKeys }}"/readyz?exclude=encryption"{{ else }}/readyz{{ end }}, port: {{ $metrics }}}, timeoutSeconds: 15}
+  readinessProbe: {httpGet: {path: {{ if $v.readyWithoutKeys }}"/readyz?exclude=encryption"{{ else }}"/readyz?strict"{{ end }}, port: {{ $metrics }}}, timeoutSeconds: 15}
   resources: {{ $main | ternary $v.resources $v.events.resources | toJson }}
   {{ include "garboard.restricted" $root }}
   volumeMounts:

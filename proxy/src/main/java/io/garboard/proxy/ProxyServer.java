@@ -117,7 +117,7 @@ public final class ProxyServer {
                 metrics,
                 new HealthMetrics(metrics.meters()),
                 encryption == null || keyring == null ? null : encryption::trouble,
-                () -> encryption == null || encryption.isReady(),
+                strict -> encryption == null || (strict ? encryption.hasOpenedKeyring() : encryption.isReady()),
                 selfManagedWait);
         this.timer = Executors.newSingleThreadScheduledExecutor(ProxyServer::daemon);
         this.leaderMonitor = new LeaderMonitor(member, calls);

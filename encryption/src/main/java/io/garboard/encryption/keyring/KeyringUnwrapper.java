@@ -171,6 +171,16 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
         return !opened && latest != null;
     }
 
+    /** Whether the key service fails, and has not said that it lacks the key for the active data key. */
+    public boolean isOutage() {
+        UnwrappedKeyring now = latest;
+        return health.failure() != null
+                && (now == null
+                        || now.failure(now.keyring().activeEpoch())
+                                .filter(failure -> failure.kind() == WRONG_KEY)
+                                .isEmpty());
+    }
+
     /** The last {@link KeyringEditor#probe}; null without previous services, or while the current one fails. */
     public @Nullable WrappedKey probe() {
         return probe;

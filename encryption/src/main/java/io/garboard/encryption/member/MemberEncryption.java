@@ -212,8 +212,16 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
         return now == null ? 0 : now.unwrappedEpochs().size();
     }
 
-    /** False until the keyring, if there is one, has been opened once. That stops a rollout of a wrong key service. */
+    /**
+     * False with a wrong key or no configuration, and until the first call to the key service ends. An outage leaves the member
+     * ready, because the key service may need this cluster to start.
+     */
     public boolean isReady() {
+        return hasOpenedKeyring() || (unwrapper != null && unwrapper.isOutage());
+    }
+
+    /** False until the keyring, if there is one, has been opened once. */
+    public boolean hasOpenedKeyring() {
         return unwrapper == null ? core.state().getKeyring().isEmpty() : !unwrapper.hasNeverOpened();
     }
 
@@ -226,7 +234,7 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
         if (keys.keyring() == null) {
             return keys.reason();
         }
-        if (!isReady()) {
+        if (!hasOpenedKeyring()) {
             return "the active data key is not unwrapped: see garboard keyring status";
         }
         return keys.isUnwrapping() ? "" : "the key service is unavailable; the keys in memory stay in use";

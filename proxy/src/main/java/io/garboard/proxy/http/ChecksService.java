@@ -17,7 +17,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Runs a list of checks and says {@code ok}, or which failed. {@code verbose} lists those that passed too;
- * {@code exclude=NAME} leaves one out. The same class serves the sub-path of a single check.
+ * {@code exclude=NAME} leaves one out, and {@code strict} lowers their {@link Tolerance}.
+ * The same class serves the sub-path of a single check.
  */
 final class ChecksService implements HttpService {
 
@@ -54,7 +55,7 @@ final class ChecksService implements HttpService {
             running.values().forEach(check -> check.cancel(false));
             return null;
         });
-        return HttpAnswers.later(ctx, all, done -> answer(running, verbose));
+        return HttpAnswers.later(ctx, all, done -> answer(running, verbose, query.contains("strict")));
     }
 
     private record Outcome(String name, String failure, boolean advisory) {
@@ -70,7 +71,7 @@ final class ChecksService implements HttpService {
         }
     }
 
-    private HttpResponse answer(Map<HealthCheck, CompletableFuture<String>> done, boolean verbose) {
+    private HttpResponse answer(Map<HealthCheck, CompletableFuture<String>> done, boolean verbose, boolean strict) {
         StringBuilder lines = new StringBuilder();
         boolean passed = true;
         for (Map.Entry<HealthCheck, CompletableFuture<String>> entry : done.entrySet()) {
@@ -79,7 +80,7 @@ final class ChecksService implements HttpService {
                 continue;
             }
             Outcome outcome = new Outcome(
-                    check.name(), entry.getValue().join(), check.advisory().getAsBoolean());
+                    check.name(), entry.getValue().join(), check.advisory().passes(strict));
             metrics.check(type, outcome.name(), outcome.passed());
             lines.append(outcome.line());
             passed &= outcome.passed();

@@ -12,10 +12,9 @@ import java.util.function.Supplier;
  * @param advisory whether what is wrong is only told, and the whole passes all the same
  * @param omitted whether the check is left out of the response
  */
-record HealthCheck(
-        String name, Supplier<CompletableFuture<String>> run, BooleanSupplier advisory, BooleanSupplier omitted) {
+record HealthCheck(String name, Supplier<CompletableFuture<String>> run, Tolerance advisory, BooleanSupplier omitted) {
 
     HealthCheck(String name, Supplier<CompletableFuture<String>> run) {
-        this(name, run, () -> false, () -> false);
+        this(name, run, Tolerance.NONE, () -> false);
     }
 }

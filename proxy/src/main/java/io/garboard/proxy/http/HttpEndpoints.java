@@ -22,7 +22,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -47,7 +46,7 @@ public final class HttpEndpoints {
     private final HealthMetrics healthMetrics;
     private final ReadProbe probe;
     private final @Nullable Supplier<String> encryptionTrouble;
-    private final BooleanSupplier keyringOpened;
+    private final Tolerance encryptionTolerance;
     private final @Nullable Supplier<String> selfManagedWait;
 
     public HttpEndpoints(
@@ -56,11 +55,11 @@ public final class HttpEndpoints {
             MetricsScrape scrape,
             HealthMetrics healthMetrics,
             @Nullable Supplier<String> encryptionTrouble,
-            BooleanSupplier keyringOpened,
+            Tolerance encryptionTolerance,
             @Nullable Supplier<String> selfManagedWait) {
         this.selfManagedWait = selfManagedWait;
         this.encryptionTrouble = encryptionTrouble;
-        this.keyringOpened = keyringOpened;
+        this.encryptionTolerance = encryptionTolerance;
         this.member = member;
         this.versions = config.versions();
         this.debugVars = new DebugVars(member, config.arguments());
@@ -102,16 +101,19 @@ public final class HttpEndpoints {
                 new HealthCheck("non_learner", this::nonLearner)));
         Supplier<String> trouble = encryptionTrouble;
         if (trouble != null) {
-            // A later outage hits all members at once, and must not take them all out.
+            // An outage hits all members at once, and must not take them all out.
             ready.add(new HealthCheck(
-                    "encryption", () -> CompletableFuture.completedFuture(trouble.get()), keyringOpened, () -> false));
+                    "encryption",
+                    () -> CompletableFuture.completedFuture(trouble.get()),
+                    encryptionTolerance,
+                    () -> false));
         } else {
             // Without a keyring, the response is etcd's.
             ready.add(new HealthCheck(
                     "encryption",
                     () -> CompletableFuture.completedFuture("the data is encrypted: restart with --encryption-config"),
-                    () -> false,
-                    keyringOpened));
+                    Tolerance.NONE,
+                    () -> encryptionTolerance.passes(true)));
         }
         Supplier<String> wait = selfManagedWait;
         if (wait != null) {

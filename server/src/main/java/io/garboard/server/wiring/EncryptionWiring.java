@@ -182,14 +182,14 @@ final class EncryptionWiring implements AutoCloseable {
 
     void check(Consumer<Problem> found) {
         if (unwrapper == null) {
-            if (!encryption.isReady()) {
+            if (!encryption.hasOpenedKeyring()) {
                 found.accept(ProblemCode.KEYRING_CLOSED
                         .of("The data is encrypted, and the member has no key service")
                         .withNextStep("Restart it with --encryption-config."));
             }
             return;
         }
-        if (!encryption.isReady() || (unwrapper.latest() != null && unwrapper.keyring() == null)) {
+        if (!encryption.hasOpenedKeyring() || (unwrapper.latest() != null && unwrapper.keyring() == null)) {
             found.accept(ProblemCode.KEYRING_CLOSED.of(
                     "Encrypted values cannot be read or written: " + encryption.trouble()));
         }

@@ -59,6 +59,7 @@ class ReadinessTest {
                 passUntil("it tells that it is down again", () -> get(url + "?verbose")
                         .equals("200 " + OTHERS + "[!]encryption degraded: the key service is unavailable; the keys in"
                                 + " memory stay in use\nok\n"));
+                assertThat(get(url + "?strict")).as("with the keys in memory").isEqualTo("200 ok\n");
             } finally {
                 proxy.stop();
             }
@@ -96,7 +97,8 @@ class ReadinessTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"down", "another service", "no configuration"})
-    void a_member_that_cannot_open_its_keyring_is_not_ready_but_serves_other_keys(String fault) throws Exception {
+    void a_member_that_cannot_open_its_keyring_serves_other_keys_and_is_ready_only_in_an_outage(String fault)
+            throws Exception {
         ScriptedKeyService service = ScriptedKeyService.up();
         try (MemberUnderTest member = MemberUnderTest.with(directory, service, 600_000, millis::get, "s")) {
             passUntil("a secret is written", () -> Requests.put(member.member, "s", "secret")
@@ -114,12 +116,21 @@ class ReadinessTest {
             try {
                 String url = proxy.clientUrls().get(0).toString();
                 assertThat(Requests.put(member.member, "other", "value")).isEqualTo("ok");
-                assertThat(get(url + "/readyz")).startsWith("503").contains("[-]encryption failed");
+                String cause =
+                        switch (fault) {
+                            case "down" -> "UNAVAILABLE: nobody is at home";
+                            case "another service" -> "WRONG_KEY";
+                            default -> "--encryption-config";
+                        };
+                passUntil(
+                        "it names the cause", () -> get(url + "/readyz?verbose").contains(cause));
+                assertThat(get(url + "/readyz")).startsWith(fault.equals("down") ? "200" : "503");
+                assertThat(get(url + "/readyz?strict")).startsWith("503").contains("[-]encryption failed");
                 assertThat(get(url + "/readyz?exclude=encryption")).startsWith("200");
                 assertThat(get(url + "/livez")).startsWith("200");
                 if (fault.equals("down")) {
                     service.comeBack();
-                    passUntil("it is ready", () -> get(url + "/readyz").startsWith("200"));
+                    passUntil("it is ready", () -> get(url + "/readyz?strict").startsWith("200"));
                 }
             } finally {
                 proxy.stop();

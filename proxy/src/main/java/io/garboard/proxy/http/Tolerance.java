@@ -1,0 +1,11 @@
+package io.garboard.proxy.http;
+
+/** Decides whether a health check passes as degraded when it finds something wrong. */
+@FunctionalInterface
+public interface Tolerance {
+
+    Tolerance NONE = strict -> false;
+
+    /** @param strict whether the request has the parameter {@code strict} */
+    boolean passes(boolean strict);
+}
