@@ -13,8 +13,10 @@ import java.lang.management.ManagementFactory;
  * @param connectionBytes of requests that are coming in, and as much again of answers that are not sent yet, for one
  *     connection ({@code --max-connection-buffer-bytes})
  * @param allBytes the same for all connections together ({@code --max-buffer-bytes})
+ * @param explicit whether the operator chose {@code maxConnections}; if so, a full heap does not lower it
  */
-public record ConnectionLimits(int maxConnections, long establishMillis, long connectionBytes, long allBytes) {
+public record ConnectionLimits(
+        int maxConnections, long establishMillis, long connectionBytes, long allBytes, boolean explicit) {
 
     /** Of the heap, for a stream that is open. */
     private static final int STREAM_BYTES = 8 << 10;
@@ -31,6 +33,10 @@ public record ConnectionLimits(int maxConnections, long establishMillis, long co
             throw new IllegalArgumentException("max-connection-buffer-bytes: " + connectionBytes
                     + ", max-buffer-bytes: " + allBytes + " (expected: > 0, and at least as much for all as for one)");
         }
+    }
+
+    public ConnectionLimits(int maxConnections, long establishMillis, long connectionBytes, long allBytes) {
+        this(maxConnections, establishMillis, connectionBytes, allBytes, false);
     }
 
     /** The same for others. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.garboard.config.ListenUrl;
+import io.garboard.core.task.HeapBudget;
 import io.garboard.etcd.rpc.KVGrpc.KVBlockingStub;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.RangeRequest;
@@ -103,6 +104,35 @@ final class ConnectionLimitsTest {
                 assertThat(newcomer.getInputStream().read()).isEqualTo(-1);
             }
             putOn(idle, 3);
+        }
+    }
+
+    @Test
+    void anExplicitLimitHoldsWhenKeysFillTheHeap() throws Exception {
+        List<RawHttp2> clients = new ArrayList<>();
+        try (RunningProxy proxy = limited(new ConnectionLimits(100, 3_600_000, 1 << 20, 4 << 20, true))) {
+            HeapBudget heap = proxy.member.heap();
+            // Room for ten more connections.
+            long watcherBytes = heap.usableBytes() / 32 * 4 - (150 << 10);
+            heap.charge(HeapBudget.Part.KEYS, heap::usableBytes);
+            heap.charge(HeapBudget.Part.CLIENTS, () -> watcherBytes);
+            for (int i = 0; i < 100; i++) {
+                if (i == 80) {
+                    assertThat(heap.borrowedByClients())
+                            .as("taken from updates")
+                            .isZero();
+                    heap.charge(HeapBudget.Part.CLIENTS, heap::usableBytes);
+                }
+                clients.add(new RawHttp2(proxy.url().port()));
+                putOn(clients.get(i), 1);
+            }
+            try (Socket tooMany = connect(proxy.url().port())) {
+                assertThat(tooMany.getInputStream().read()).isEqualTo(-1);
+            }
+        } finally {
+            for (RawHttp2 client : clients) {
+                client.close();
+            }
         }
     }
 

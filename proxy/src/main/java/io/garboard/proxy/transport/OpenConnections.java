@@ -58,9 +58,15 @@ public final class OpenConnections {
 
     public OpenConnections(ConnectionLimits limits, HeapBudget heap) {
         this.heap = heap;
-        heap.charge(Part.CLIENTS, () -> open.size() * CONNECTION_BYTES + streams.get() * STREAM_BYTES);
         this.limits = limits;
         this.buffers = new BufferedBytes(limits.allBytes());
+        heap.charge(Part.CLIENTS, this::chargedBytes);
+    }
+
+    /** Connections within an explicit limit may stop the keys from growing, but must leave room for watchers and updates. */
+    private long chargedBytes() {
+        long bytes = open.size() * CONNECTION_BYTES;
+        return (limits.explicit() ? Math.min(bytes, heap.bytesLeftByKeys()) : bytes) + streams.get() * STREAM_BYTES;
     }
 
     /** Has a server count its connections here; they are guarded by the rules. */
@@ -93,7 +99,8 @@ public final class OpenConnections {
 
     /** Other clients' streams and watchers must not lock everybody out. */
     private boolean isOverLimit() {
-        return open.size() > limits.maxConnections() || (open.size() > FEW && !heap.admitsClient());
+        return open.size() > limits.maxConnections()
+                || (!limits.explicit() && open.size() > FEW && !heap.admitsClient());
     }
 
     /** The last of the heap is for hosts and ports with few connections, so that an operator can still get in. */

@@ -5,6 +5,7 @@ import io.garboard.core.service.AuthService;
 import io.garboard.core.service.Member;
 import io.garboard.core.service.MemberMetrics;
 import io.garboard.core.service.ResponseCallback;
+import io.garboard.core.task.HeapBudget;
 import io.garboard.etcd.rpc.AlarmMember;
 import io.garboard.etcd.rpc.AuthenticateResponse;
 import io.garboard.etcd.rpc.ResponseHeader;
@@ -35,6 +36,13 @@ public final class FakeMember implements Member {
     public volatile String unavailability = "";
     public volatile Map<String, Long> learnerPromotionsFailed = Map.of();
     public volatile List<AlarmMember> raised = List.of();
+
+    private final HeapBudget heap = new HeapBudget(Runtime.getRuntime().maxMemory());
+
+    @Override
+    public HeapBudget heap() {
+        return heap;
+    }
 
     @Override
     public FakeKv kv() {

@@ -5,6 +5,7 @@ import io.garboard.core.task.HeapShare;
 import io.garboard.proxy.ConnectionLimits;
 import io.garboard.server.flags.FlagValues;
 import java.lang.management.ManagementFactory;
+import java.util.List;
 
 /** What clients' connections may take: as the flags say, or else what the process has beyond its own needs. */
 final class ConnectionFlags {
@@ -23,7 +24,7 @@ final class ConnectionFlags {
 
     private ConnectionFlags() {}
 
-    static ConnectionLimits limits(FlagValues flags) throws ConfigException {
+    static ConnectionLimits limits(FlagValues flags, List<String> warnings) throws ConfigException {
         long all = flags.number("max-buffer-bytes");
         long one = flags.number("max-connection-buffer-bytes");
         if (all < 0 || one < 0) {
@@ -41,12 +42,17 @@ final class ConnectionFlags {
         }
         int connections =
                 BoundedFlags.numberOr(flags, "max-connections", Math.min(connectionsByFiles(), connectionsByHeap()));
-        return new ConnectionLimits(connections, timeoutMillis, oneBytes, allBytes);
+        if (connections > connectionsByHeap()) {
+            warnings.add("--max-connections is " + connections + ", but the heap holds about " + connectionsByHeap()
+                    + ": with more, the process may run out of memory. Raise the memory limit, or lower the flag");
+        }
+        return new ConnectionLimits(
+                connections, timeoutMillis, oneBytes, allBytes, flags.number("max-connections") != 0);
     }
 
     /** Three fifths of the heap, at what a connection with mutual TLS and a watch takes. */
     private static int connectionsByHeap() {
-        return (int) Math.min(CONNECTIONS_MAX, HeapShare.usableBytes() / 5 * 3 / (20 << 10));
+        return (int) Math.min(Integer.MAX_VALUE, HeapShare.usableBytes() / 5 * 3 / (20 << 10));
     }
 
     /** Where the system does not say how many files may be open, it is not them that end. */

@@ -37,7 +37,7 @@ public final class ProxyFlags {
     ProxyFlags(FlagValues flags, List<String> shownArguments, Path dataDir, List<String> warnings)
             throws ConfigException {
         this.tls = new TlsFlags(flags, dataDir, warnings);
-        this.api = api(flags, shownArguments, tls.clients(), VERSIONS).build();
+        this.api = api(flags, shownArguments, tls.clients(), warnings).build();
         this.peerUrls = BoundedFlags.listeners(flags, "listen-peer-urls");
         if (peerUrls.isEmpty()) {
             throw new ConfigException("--listen-peer-urls must name at least one address");
@@ -75,7 +75,7 @@ public final class ProxyFlags {
 
     /** @param tls of the listeners; null for none */
     static ProxyConfig.Builder api(
-            FlagValues flags, List<String> shownArguments, @Nullable TlsConfig tls, Versions versions)
+            FlagValues flags, List<String> shownArguments, @Nullable TlsConfig tls, List<String> warnings)
             throws ConfigException {
         List<ListenUrl> clientUrls = BoundedFlags.listeners(flags, "listen-client-urls");
         if (clientUrls.isEmpty()) {
@@ -85,7 +85,7 @@ public final class ProxyFlags {
         if (!metrics.equals("basic") && !metrics.equals("extensive")) {
             throw new ConfigException("unknown --metrics \"" + metrics + "\" (expected: basic or extensive)");
         }
-        return ProxyConfig.builder(versions)
+        return ProxyConfig.builder(VERSIONS)
                 .clientUrls(clientUrls)
                 .httpUrls(BoundedFlags.listeners(flags, "listen-client-http-urls"))
                 .metricsUrls(BoundedFlags.listeners(flags, "listen-metrics-urls"))
@@ -97,7 +97,7 @@ public final class ProxyFlags {
                         BoundedFlags.number(flags, "max-request-bytes", 1, MAX_INT_FLAG),
                         BoundedFlags.number(flags, "max-txn-ops", 1, MAX_INT_FLAG),
                         flags.number("max-concurrent-streams")))
-                .connections(ConnectionFlags.limits(flags))
+                .connections(ConnectionFlags.limits(flags, warnings))
                 .keepalive(new Keepalive(
                         flags.duration("grpc-keepalive-min-time").toMillis(),
                         flags.duration("grpc-keepalive-interval").toMillis(),

@@ -46,7 +46,7 @@ public record UpstreamProxyConfig(
         TlsConfig tls = new TlsFlags(flags, Path.of(""), warnings).clients();
         return new UpstreamProxyConfig(
                 flags.string("name"),
-                ProxyFlags.api(flags, shownArguments, tls, ProxyFlags.VERSIONS).build(),
+                ProxyFlags.api(flags, shownArguments, tls, warnings).build(),
                 cluster(flags, "upstream", "upstream"),
                 flags.urls("successor").isEmpty()
                         ? null

@@ -281,6 +281,17 @@ class ConfigLoaderTest {
     }
 
     @Test
+    void keepsAnExplicitConnectionLimitAndWarnsIfTheHeapIsTooSmall() throws Exception {
+        assertThat(load("--max-connections=0").proxy().api().connections().explicit())
+                .isFalse();
+        assertThat(load("--max-connections=100").warnings()).isEmpty();
+        ServerConfig config = load("--max-connections=50000000");
+        assertThat(config.proxy().api().connections().explicit()).isTrue();
+        assertThat(config.proxy().api().connections().maxConnections()).isEqualTo(50_000_000);
+        assertThat(config.warnings()).singleElement().asString().contains("the heap holds about");
+    }
+
+    @Test
     void warnsOfAFlagThatChangesNothing() throws Exception {
         assertThat(load("--max-wals=9").warnings()).singleElement().asString().startsWith("--max-wals has no effect: ");
     }

@@ -84,6 +84,11 @@ public final class HeapBudget {
         return share(LENT - CLIENTS_MIN);
     }
 
+    /** What clients may take before new keys are refused. */
+    public long bytesLeftByKeys() {
+        return Math.max(0, share(NEW_KEYS) - usedBytes(Part.KEYS));
+    }
+
     /** What clients take of the room for keys. */
     public long borrowedByClients() {
         return Math.max(0, usedBytes(Part.CLIENTS) - share(CLIENTS_MIN));
