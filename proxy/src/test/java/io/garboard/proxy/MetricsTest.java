@@ -22,6 +22,8 @@ import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.Assertions;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 final class MetricsTest {
 
@@ -58,6 +60,7 @@ final class MetricsTest {
     }
 
     @Test
+    @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /proc")
     void namesAndTypesAreEtcds() throws IOException {
         // Series that exist from the first event on.
         PROXY.get("/readyz");
@@ -138,6 +141,7 @@ final class MetricsTest {
     }
 
     @Test
+    @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /proc")
     void theMembersFiguresAreThere() {
         assertThat(scrape())
                 .contains("etcd_server_version{server_version=\"3.7.1\"} 1")

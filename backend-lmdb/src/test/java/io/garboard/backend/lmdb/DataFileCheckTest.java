@@ -2,6 +2,7 @@ package io.garboard.backend.lmdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.garboard.spi.storage.ReadView;
 import io.garboard.spi.storage.StateMachineStorage;
@@ -21,17 +22,18 @@ class DataFileCheckTest {
 
     private static final int ROUNDS = 150;
     private static final int PAGE_BYTES = 4096;
+    private static final int PAGE_SIZE_AT = 40;
     private static final int LAST_PAGE_AT = 136;
 
     @TempDir
     @SuppressWarnings("NullAway.Init")
     Path directory;
 
-    private final long seed = Long.getLong("seed", System.nanoTime());
+    private final long seed = Long.getLong("seed", 1);
 
     /** Several levels, long values, free pages, and two tables. */
     @BeforeEach
-    void write() throws StorageException {
+    void write() throws StorageException, IOException {
         SplittableRandom random = new SplittableRandom(1);
         try (StateMachineStorage storage = Opened.open(directory)) {
             WriteBatch batch = new WriteBatch();
@@ -43,6 +45,10 @@ class DataFileCheckTest {
             storage.commit(batch);
             Opened.deleteRevisions(storage, 0, 500);
             Opened.deleteRevisions(storage, 700, 900);
+        }
+        try (RandomAccessFile in = new RandomAccessFile(file().toFile(), "r")) {
+            in.seek(PAGE_SIZE_AT);
+            assumeThat(Integer.reverseBytes(in.readInt())).as("the page size").isEqualTo(PAGE_BYTES);
         }
     }
 

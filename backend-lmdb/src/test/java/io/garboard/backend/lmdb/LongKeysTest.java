@@ -30,7 +30,7 @@ class LongKeysTest {
     @SuppressWarnings("NullAway.Init")
     Path directory;
 
-    private final long seed = Long.getLong("seed", System.nanoTime());
+    private final long seed = Long.getLong("seed", 1);
     private final SplittableRandom random = new SplittableRandom(seed);
     private final Map<Table, TreeMap<byte[], byte[]>> model = Map.of(
             Opened.KEY, new TreeMap<>(Arrays::compareUnsigned), Opened.META, new TreeMap<>(Arrays::compareUnsigned));

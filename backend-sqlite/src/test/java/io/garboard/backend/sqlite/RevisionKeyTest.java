@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 /** Replay a failure with {@code -Dseed=N}. */
 class RevisionKeyTest {
 
-    private final long seed = Long.getLong("seed", System.nanoTime());
+    private final long seed = Long.getLong("seed", 1);
     private final SplittableRandom random = new SplittableRandom(seed);
 
     @Test

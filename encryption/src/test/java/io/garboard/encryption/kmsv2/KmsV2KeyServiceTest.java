@@ -6,7 +6,10 @@ import io.garboard.tck.encryption.KeyServiceFixture;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
+@EnabledOnOs(value = OS.LINUX, disabledReason = "needs epoll")
 final class KmsV2KeyServiceTest extends KeyEncryptionServiceTck {
 
     @Override

@@ -24,9 +24,12 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A plugin that is ill, or answers what the API does not allow. */
+@EnabledOnOs(value = OS.LINUX, disabledReason = "needs epoll")
 final class PluginAnswersTest {
 
     private static final byte[] SECRET = "0123456789abcdef0123456789abcdef".getBytes(US_ASCII);

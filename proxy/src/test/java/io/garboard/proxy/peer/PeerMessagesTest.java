@@ -16,6 +16,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Messages over real sockets. */
@@ -166,6 +168,7 @@ class PeerMessagesTest {
     }
 
     @Test
+    @EnabledOnOs(value = OS.LINUX, disabledReason = "needs epoll")
     void membersReachEachOtherOverUnixSockets(@TempDir Path dir) throws InterruptedException {
         String url = "unix://" + dir.resolve("peer.sock");
         try (TestPeer three = new TestPeer(3, config -> TestPeer.listening(config, url))) {

@@ -49,6 +49,8 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -184,6 +186,7 @@ class SavedStateTest {
 
     /** A day of changes every ten seconds has 8,640 files. */
     @Test
+    @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /proc")
     void aLongChainIsRestoredWithFewFilesOpen() throws Exception {
         List<Restore.Part> parts = new ArrayList<>();
         for (long after = 0; after < REVISIONS; after += 50) {

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 class ProcessUsageTest {
 
@@ -22,6 +24,7 @@ class ProcessUsageTest {
     }
 
     @Test
+    @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /proc")
     void ourOwnIsThere() throws IOException {
         assertThat(ProcessUsage.ofClient().peakResidentBytes()).isPositive();
     }
