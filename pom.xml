@@ -107,6 +107,8 @@
     <!-- Extra JVM flags for tests: empty on JDK 17, filled by the jdk24+ profile. -->
     <test.jvm.flags></test.jvm.flags>
     <test.jvm.heap>-Xmx1g</test.jvm.heap>
+    <!-- The TCK has its own defaults, which -Dthorough restores. -->
+    <test.tck>-Dtck.seeds=1 -Dtck.kill.rounds=1</test.tck>
     <!-- A test's log goes to target/surefire-reports/NAME-output.txt; .ci/run prints those of failed tests. -->
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <!-- Most of a test's code runs once: the second compiler costs more than it saves. -->
@@ -522,12 +524,29 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.5.4</version>
+          <version>3.5.6</version>
           <configuration>
-            <argLine>${test.jvm.heap} ${test.jvm.compiler} ${test.jvm.flags}</argLine>
+            <argLine>${test.jvm.heap} ${test.jvm.compiler} ${test.jvm.flags} ${test.tck}</argLine>
             <!-- A module often has to wait for the one before it, and would leave a core idle. -->
             <forkCount>2</forkCount>
             <trimStackTrace>false</trimStackTrace>
+          </configuration>
+        </plugin>
+        <plugin>
+          <groupId>com.diffplug.spotless</groupId>
+          <artifactId>spotless-maven-plugin</artifactId>
+          <version>3.0.0</version>
+          <configuration>
+            <java>
+              <includes>
+                <include>src/main/java/**/*.java</include>
+                <include>src/test/java/**/*.java</include>
+              </includes>
+              <palantirJavaFormat>
+                <version>${palantir-java-format.version}</version>
+              </palantirJavaFormat>
+              <removeUnusedImports/>
+            </java>
           </configuration>
         </plugin>
       </plugins>
@@ -608,7 +627,6 @@
           <showWarnings>true</showWarnings>
           <compilerArgs>
             <arg>-Xlint:${javac.lint}</arg>
-            <arg>-Werror</arg>
           </compilerArgs>
         </configuration>
       </plugin>
@@ -616,32 +634,23 @@
   </build>
 
   <profiles>
-    <!-- Formatting and static analysis; -Dquickly leaves them out for a fast inner loop. -->
+    <!-- The gate's switch. Tests read the same property, and then run all their seeds. -->
     <profile>
       <id>checks</id>
       <activation>
         <property>
-          <name>!quickly</name>
+          <name>thorough</name>
         </property>
       </activation>
+      <properties>
+        <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>
+        <test.tck></test.tck>
+      </properties>
       <build>
         <plugins>
           <plugin>
             <groupId>com.diffplug.spotless</groupId>
             <artifactId>spotless-maven-plugin</artifactId>
-            <version>3.0.0</version>
-            <configuration>
-              <java>
-                <includes>
-                  <include>src/main/java/**/*.java</include>
-                  <include>src/test/java/**/*.java</include>
-                </includes>
-                <palantirJavaFormat>
-                  <version>${palantir-java-format.version}</version>
-                </palantirJavaFormat>
-                <removeUnusedImports/>
-              </java>
-            </configuration>
             <executions>
               <execution>
                 <id>format-check</id>
@@ -708,6 +717,15 @@
         <corretto-crypto.second>linux-x86_64</corretto-crypto.second>
       </properties>
     </profile>
+    <profile>
+      <id>jdk21+</id>
+      <activation>
+        <jdk>[21,)</jdk>
+      </activation>
+      <properties>
+        <javac.lint>all,-processing,-serial,-classfile,-options,-this-escape</javac.lint>
+      </properties>
+    </profile>
     <!-- From JDK 24 on, native access and Unsafe warn unless they are allowed by flag. -->
     <profile>
       <id>jdk24+</id>
@@ -715,7 +733,6 @@
         <jdk>[24,)</jdk>
       </activation>
       <properties>
-        <javac.lint>all,-processing,-serial,-classfile,-options,-this-escape</javac.lint>
         <test.jvm.flags>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.flags>
       </properties>
     </profile>

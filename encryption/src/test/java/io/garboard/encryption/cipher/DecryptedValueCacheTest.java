@@ -247,7 +247,7 @@ final class DecryptedValueCacheTest {
     void readersMeetTheRightValueOrAWipedKeyAndNothingIsLeft() throws Exception {
         ExecutorService threads = Executors.newFixedThreadPool(3);
         try {
-            for (int round = 0; round < 30; round++) {
+            for (int round = 0; round < (Boolean.getBoolean("thorough") ? 30 : 3); round++) {
                 UnwrappedKeyring own = Keyrings.open(service, Keyrings.create(service, 1));
                 // Too small for all of them, so that segments are filled anew all the time.
                 DecryptedValueCache shared = values(1, 2);

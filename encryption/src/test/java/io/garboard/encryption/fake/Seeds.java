@@ -12,11 +12,12 @@ public final class Seeds {
 
     private Seeds() {}
 
-    /** Runs {@code body} with seeds 1 to {@code count} (or {@code -Dseeds}), or with the one that {@code -Dseed} names. */
+    /** Runs {@code body} with seeds 1 to {@code count} (a tenth without {@code -Dthorough}, or {@code -Dseeds}), or with the one that {@code -Dseed} names. */
     public static void each(Class<?> test, int count, Body body) {
         Long only = Long.getLong("seed");
         long first = only == null ? 1 : only;
-        long last = only == null ? Long.getLong("seeds", count) : only;
+        long last =
+                only == null ? Long.getLong("seeds", Boolean.getBoolean("thorough") ? count : (count + 9) / 10) : only;
         for (long seed = first; seed <= last; seed++) {
             try {
                 body.run(new SplittableRandom(seed));

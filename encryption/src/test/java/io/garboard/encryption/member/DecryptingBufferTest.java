@@ -29,7 +29,7 @@ class DecryptingBufferTest {
 
     private static final int EPOCHS = 3;
     private static final int PLAIN_UNTIL = 1_000;
-    private static final int SEEDS = 60;
+    private static final int SEEDS = Boolean.getBoolean("thorough") ? 60 : 6;
 
     /** From /pods/ to the end of /secrets/. */
     private static final RangeRequest EVERYTHING = RangeRequest.newBuilder()

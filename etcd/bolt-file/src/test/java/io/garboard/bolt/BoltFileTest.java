@@ -22,8 +22,9 @@ import org.junit.jupiter.api.io.TempDir;
 /** What is written is read back; whatever else is in a file is an error and no crash. Replay with {@code -Dseed=N}. */
 class BoltFileTest {
 
-    private static final int ROUNDS = 60;
-    private static final int DAMAGES = Integer.getInteger("damages", 2_000 * Integer.getInteger("fuzz", 1));
+    private static final int ROUNDS = Boolean.getBoolean("thorough") ? 60 : 6;
+    private static final int DAMAGES = Integer.getInteger(
+            "damages", (Boolean.getBoolean("thorough") ? 2_000 : 200) * Integer.getInteger("fuzz", 1));
 
     @TempDir
     @SuppressWarnings("NullAway.Init")

@@ -18,7 +18,8 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class BackupModelTest {
     private static final long FIRST = Long.getLong("seed", 1);
-    private static final int SEEDS = Integer.getInteger("seeds", Long.getLong("seed") == null ? 100 : 1);
+    private static final int SEEDS =
+            Integer.getInteger("seeds", Long.getLong("seed") != null ? 1 : Boolean.getBoolean("thorough") ? 100 : 10);
 
     @Test
     void aRestoreGivesBackWhatWasThereOrSaysWhy(@TempDir Path directory) throws Exception {
@@ -28,7 +29,7 @@ class BackupModelTest {
                 new ModelRun(seed, Files.createDirectory(directory.resolve("seed-" + seed)), tally).run();
             } catch (AssertionError | Exception e) {
                 throw new AssertionError(
-                        "replay: mvn -Dquickly -pl :backup -am test -Dtest=BackupModelTest -Dsurefire.failIfNoSpecifiedTests=false -Dseed="
+                        "replay: mvn -pl :backup -am test -Dtest=BackupModelTest -Dsurefire.failIfNoSpecifiedTests=false -Dseed="
                                 + seed,
                         e);
             }

@@ -13,6 +13,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -22,7 +23,7 @@ class BackupYearTest {
 
     private static final long SEED = Long.getLong("seed", 1);
     private static final String REPLAY =
-            "mvn -Dquickly -pl :backup -am test -Dtest=BackupYearTest -Dsurefire.failIfNoSpecifiedTests=false -Dseed="
+            "mvn -pl :backup -am test -Dtest=BackupYearTest -Dsurefire.failIfNoSpecifiedTests=false -Dseed="
                     + SEED;
 
     private final MemoryStore store = new MemoryStore();
@@ -81,6 +82,7 @@ class BackupYearTest {
 
     /** A file stands for 180 real ones, and pages are as much smaller: a day is ten of them, and the store about a hundred. */
     @Test
+    @EnabledIfSystemProperty(named = "thorough", matches = "true")
     void aYearWithRestarts() throws Exception {
         store.pageFiles = 5;
         restart("");

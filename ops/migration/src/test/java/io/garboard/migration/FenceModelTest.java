@@ -13,7 +13,9 @@ final class FenceModelTest {
 
     static LongStream seeds() {
         Long only = Long.getLong("seed");
-        return only == null ? LongStream.rangeClosed(1, Long.getLong("seeds", 10)) : LongStream.of(only);
+        return only == null
+                ? LongStream.rangeClosed(1, Long.getLong("seeds", Boolean.getBoolean("thorough") ? 10 : 1))
+                : LongStream.of(only);
     }
 
     @ParameterizedTest
@@ -27,7 +29,7 @@ final class FenceModelTest {
                 }
             } catch (IOException | RuntimeException | AssertionError e) {
                 throw new AssertionError(
-                        fault + " at step " + step + "; replay: mvn -Dquickly -pl :migration -am test"
+                        fault + " at step " + step + "; replay: mvn -pl :migration -am test"
                                 + " -Dtest=FenceModelTest -Dsurefire.failIfNoSpecifiedTests=false -Dseed=" + seed,
                         e);
             }

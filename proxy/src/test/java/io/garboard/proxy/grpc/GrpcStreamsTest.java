@@ -4,7 +4,7 @@ import org.junit.jupiter.api.Test;
 
 final class GrpcStreamsTest {
 
-    private static final int SEEDS = Integer.getInteger("seeds", 2_000);
+    private static final int SEEDS = Integer.getInteger("seeds", Boolean.getBoolean("thorough") ? 2_000 : 200);
 
     /** Runs all seeds, or {@code -Dseed} alone. */
     @Test

@@ -95,7 +95,7 @@ final class JsonMessagesTest {
                 json.replace(at, at + random.nextInt(3), tokens.get(random.nextInt(tokens.size())));
             }
             String replay =
-                    "replay: mvn -Dquickly -pl proxy -am test -Dtest=JsonMessagesTest -Dsurefire.failIfNoSpecifiedTests=false -Dseed="
+                    "replay: mvn -pl proxy -am test -Dtest=JsonMessagesTest -Dsurefire.failIfNoSpecifiedTests=false -Dseed="
                             + seed;
             Message decoded;
             try {

@@ -39,7 +39,7 @@ class HostileCommandsTest {
     void theyAreAppliedAlikeWhereverTheyAreApplied() throws Exception {
         String chosen = System.getProperty("seed");
         long first = chosen == null ? 1 : Long.parseLong(chosen);
-        long last = chosen == null ? Integer.getInteger("seeds", 20) : first;
+        long last = chosen == null ? Integer.getInteger("seeds", Boolean.getBoolean("thorough") ? 20 : 2) : first;
         for (long seed = first; seed <= last; seed++) {
             try {
                 run(new SplittableRandom(seed));
@@ -50,7 +50,7 @@ class HostileCommandsTest {
                         e);
             }
         }
-        if (chosen == null) {
+        if (chosen == null && Boolean.getBoolean("thorough")) {
             assertThat(refusals).containsKey(EtcdError.ANSWER_TOO_LARGE_APPLIED);
         }
     }

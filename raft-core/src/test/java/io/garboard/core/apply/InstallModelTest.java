@@ -11,7 +11,7 @@ class InstallModelTest {
     void afterAnInstallTheFollowerIsLikeTheLeader() {
         String chosen = System.getProperty("seed");
         for (long seed = chosen == null ? 1 : Long.parseLong(chosen);
-                seed <= (chosen == null ? 60 : Long.parseLong(chosen));
+                seed <= (chosen == null ? (Boolean.getBoolean("thorough") ? 60 : 6) : Long.parseLong(chosen));
                 seed++) {
             try {
                 new InstallRun(new SplittableRandom(seed)).run();

@@ -59,7 +59,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SavedStateTest {
 
     private static final int REVISIONS = 600;
-    private static final int DAMAGES = Integer.getInteger("damages", 1_000);
+    private static final int DAMAGES = Integer.getInteger("damages", Boolean.getBoolean("thorough") ? 1_000 : 100);
     /** What the client has not taken yet. */
     private static final int WAITING_BYTES_MAX = 3 << 20;
 

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 /** A lessor on a fake clock against a plain map with a time in every entry. */
 class LessorModelTest {
 
-    private static final int SEEDS = 300;
+    private static final int SEEDS = Boolean.getBoolean("thorough") ? 300 : 30;
     private static final int ACTIONS = 400;
 
     @Test

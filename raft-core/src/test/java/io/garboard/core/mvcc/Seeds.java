@@ -14,10 +14,11 @@ public final class Seeds {
 
     private Seeds() {}
 
-    /** Runs for seeds 1 to {@code count}, or for the one given with {@code -Dseed=N}. */
+    /** Runs for seeds 1 to {@code count} (a tenth without {@code -Dthorough}), or for the one given with {@code -Dseed=N}. */
     public static void forEach(int count, String test, Check check) {
         String chosen = System.getProperty("seed");
-        LongStream seeds = chosen == null ? LongStream.rangeClosed(1, count) : LongStream.of(Long.parseLong(chosen));
+        int last = Boolean.getBoolean("thorough") ? count : (count + 9) / 10;
+        LongStream seeds = chosen == null ? LongStream.rangeClosed(1, last) : LongStream.of(Long.parseLong(chosen));
         seeds.forEach(seed -> {
             try {
                 check.run(new SplittableRandom(seed));

@@ -65,7 +65,9 @@ class AdmissionModelTest {
     @EnumSource(Cause.class)
     void onlyTheRunawayIsRefusedAndItsDeletionEndsThat(Cause cause) {
         Long only = Long.getLong("seed");
-        for (long seed : only == null ? LongStream.range(0, 90).toArray() : new long[] {only}) {
+        for (long seed : only == null
+                ? LongStream.range(0, Boolean.getBoolean("thorough") ? 90 : 9).toArray()
+                : new long[] {only}) {
             try {
                 run(cause, new SplittableRandom(seed));
             } catch (AssertionError e) {

@@ -9,7 +9,11 @@ class ManagedSimulationTest {
     @Test
     void everySeedEndsInOneClusterWithEveryWrite() {
         ManagedSeeds seeds = new ManagedSeeds();
-        assertThat(seeds.run(1, 40, false)).isEmpty();
+        boolean thorough = Boolean.getBoolean("thorough");
+        assertThat(seeds.run(1, thorough ? 40 : 4, false)).isEmpty();
+        if (!thorough) {
+            return;
+        }
         assertThat(seeds.counts)
                 .containsKeys(
                         "foundings",

@@ -84,7 +84,7 @@ class SnapshotFileTest {
 
     @Test
     void whatIsWrittenIsReadBackHoweverItIsCut() throws Exception {
-        for (long seed = 1; seed <= 30; seed++) {
+        for (long seed = 1; seed <= (Boolean.getBoolean("thorough") ? 30 : 10); seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             List<String> expected = new ArrayList<>();
             boolean large = seed % 10 == 0;
@@ -124,7 +124,7 @@ class SnapshotFileTest {
     @Test
     void rubbishIsRefused() throws Exception {
         byte[] file = write(new ArrayList<>(), new SplittableRandom(3), 3, 30);
-        for (long seed = 1; seed <= 2000 * Long.getLong("fuzz", 1); seed++) {
+        for (long seed = 1; seed <= (Boolean.getBoolean("thorough") ? 2000 : 200) * Long.getLong("fuzz", 1); seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             byte[] rubbish = Arrays.copyOf(file, SnapshotFormat.PREAMBLE_BYTES + random.nextInt(200));
             for (int i = 0; i <= random.nextInt(8); i++) {

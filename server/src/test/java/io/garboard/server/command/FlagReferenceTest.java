@@ -21,7 +21,7 @@ import picocli.CommandLine.Model.OptionSpec;
 class FlagReferenceTest {
 
     private static final String UPDATE =
-            "mvn -Dquickly -pl :server -am test -Dtest=FlagReferenceTest -Dsurefire.failIfNoSpecifiedTests=false -Dupdate";
+            "mvn -pl :server -am test -Dtest=FlagReferenceTest -Dsurefire.failIfNoSpecifiedTests=false -Dupdate";
 
     private final StringBuilder page = new StringBuilder("""
             # Flag reference

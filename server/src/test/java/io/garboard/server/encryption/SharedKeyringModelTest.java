@@ -33,7 +33,7 @@ final class SharedKeyringModelTest {
         try (MemberUnderTest upstream = MemberUnderTest.plain(directory)) {
             int step = Integer.getInteger("step", 1);
             while (run(upstream, Long.getLong("seed", 1), step) && Integer.getInteger("step") == null) {
-                step++;
+                step += Boolean.getBoolean("thorough") ? 1 : 10;
             }
         }
     }
@@ -41,7 +41,7 @@ final class SharedKeyringModelTest {
     @Test
     void everyKindOfDamageWithACrashAtARandomStep(@TempDir Path directory) throws Exception {
         try (MemberUnderTest upstream = MemberUnderTest.plain(directory)) {
-            for (long seed = 1; seed <= Long.getLong("seeds", 50); seed++) {
+            for (long seed = 1; seed <= Long.getLong("seeds", Boolean.getBoolean("thorough") ? 50 : 5); seed++) {
                 run(upstream, seed, new SplittableRandom(-seed).nextInt(1, 150));
             }
         }
@@ -59,7 +59,7 @@ final class SharedKeyringModelTest {
             return new KeyringSimulation(upstream.inner(), seed, step).run();
         } catch (Exception | AssertionError e) {
             throw new AssertionError(
-                    "replay: mvn -Dquickly -pl server -am test -Dtest=SharedKeyringModelTest#aCrashAtEveryStep"
+                    "replay: mvn -pl server -am test -Dtest=SharedKeyringModelTest#aCrashAtEveryStep"
                             + " -Dsurefire.failIfNoSpecifiedTests=false -Dseed=" + seed + " -Dstep=" + step,
                     e);
         }

@@ -146,7 +146,7 @@ class MistakeTest {
         }
 
         String replay =
-                "replay: mvn -Dquickly -pl :server -am test -Dtest=MistakeTest -Dsurefire.failIfNoSpecifiedTests=false -Dseed="
+                "replay: mvn -pl :server -am test -Dtest=MistakeTest -Dsurefire.failIfNoSpecifiedTests=false -Dseed="
                         + seed;
         assertThat(undelete(
                         wholeDefinition ? "crd/databases.example.com" : "databases.example.com/shop/pg", LAST, false))

@@ -94,7 +94,11 @@ class UndeleteModelTest {
 
     static LongStream seeds() {
         long first = Long.getLong("seed", 1);
-        return LongStream.range(first, first + Integer.getInteger("seeds", Long.getLong("seed") == null ? 6 : 1));
+        return LongStream.range(
+                first,
+                first
+                        + Integer.getInteger(
+                                "seeds", Long.getLong("seed") == null && Boolean.getBoolean("thorough") ? 6 : 1));
     }
 
     @ParameterizedTest
@@ -134,7 +138,7 @@ class UndeleteModelTest {
             checkWriting(spool);
         } catch (AssertionError | IOException | RuntimeException e) {
             throw new AssertionError(
-                    "replay: mvn -Dquickly -pl :server -am test -Dtest=UndeleteModelTest -Dseed=" + seed
+                    "replay: mvn -pl :server -am test -Dtest=UndeleteModelTest -Dseed=" + seed
                             + " -Dsurefire.failIfNoSpecifiedTests=false",
                     e);
         }

@@ -1,10 +1,12 @@
 package io.garboard.tck.storage;
 
 import io.garboard.tck.RulesOfKit;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** The kit must be able to fail: for each defect, the rules that it breaks do. */
+@EnabledIfSystemProperty(named = "thorough", matches = "true")
 final class DefectsAreCaughtTest {
 
     @ParameterizedTest

@@ -2,8 +2,10 @@ package io.garboard.tck.storage;
 
 import io.garboard.spi.storage.StateMachineStorageProvider;
 import java.util.Map;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** The kit passes a backend that is right. */
+@EnabledIfSystemProperty(named = "thorough", matches = "true")
 final class ReferenceStorageTest extends StateMachineStorageTck {
 
     @Override
