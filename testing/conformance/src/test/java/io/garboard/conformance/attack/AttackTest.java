@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.garboard.conformance.harness.Await;
+import io.garboard.conformance.harness.BusyServers;
 import io.garboard.conformance.harness.EtcdClient;
 import io.garboard.conformance.harness.ServerProcess;
 import java.io.IOException;
@@ -14,6 +15,7 @@ import org.assertj.core.api.SoftAssertions;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -23,7 +25,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * of its own with what matters of the launcher's options, and prints a line of figures for each:
  *
  * <pre>{@code
- * mvn -Pconformance -Dquickly -pl :conformance -am verify -Dtest=AttackTest -Dsurefire.failIfNoSpecifiedTests=false \
+ * mvn -Pconformance -pl :conformance -am verify -Dtest=AttackTest -Dsurefire.failIfNoSpecifiedTests=false \
  *     -Dattack.seconds=60 "-Dgarboard.jvm=-XX:+UseG1GC -Xms96m -XX:MaxNewSize=128m -XX:ParallelGCThreads=1"
  * }</pre>
  *
@@ -31,6 +33,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * -Dsut=etcd} attacks etcd.
  */
 @Tag("conformance")
+@ExtendWith(BusyServers.class)
 class AttackTest {
 
     private static final int SECONDS = Integer.getInteger("attack.seconds", 0);

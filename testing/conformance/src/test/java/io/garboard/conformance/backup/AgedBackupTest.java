@@ -9,6 +9,7 @@ import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import io.garboard.conformance.harness.Await;
 import io.garboard.conformance.harness.Binaries;
+import io.garboard.conformance.harness.BusyServers;
 import io.garboard.conformance.harness.Directories;
 import io.garboard.conformance.harness.EncryptionFiles;
 import io.garboard.conformance.harness.EtcdClient;
@@ -34,6 +35,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -41,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
  * writes. {@code .ci/run day} sets {@code -Dnodes}, {@code -Dhours}, {@code -Dvolume} and {@code -Dcgroup}.
  */
 @Tag("conformance")
+@ExtendWith(BusyServers.class)
 class AgedBackupTest {
 
     private static final Duration PATIENCE = Duration.ofMinutes(10);

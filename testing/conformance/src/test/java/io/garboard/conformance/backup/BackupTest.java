@@ -13,7 +13,6 @@ import io.garboard.conformance.harness.Prometheus;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerMetrics;
 import io.garboard.conformance.harness.ServerProcess;
-import io.garboard.conformance.harness.ShortLivedProcesses;
 import io.garboard.conformance.harness.Tool;
 import io.garboard.etcd.rpc.AlarmRequest;
 import io.garboard.etcd.rpc.AlarmType;
@@ -41,12 +40,10 @@ import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A server that keeps its own backups: what they restore is what there was. */
 @Tag("conformance")
-@ExtendWith(ShortLivedProcesses.class)
 class BackupTest {
 
     private static final Duration PATIENCE = Duration.ofMinutes(2);

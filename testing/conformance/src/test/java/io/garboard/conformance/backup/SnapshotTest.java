@@ -8,7 +8,6 @@ import io.garboard.conformance.harness.EtcdClient;
 import io.garboard.conformance.harness.Etcdctl;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
-import io.garboard.conformance.harness.ShortLivedProcesses;
 import io.garboard.conformance.harness.Tool;
 import io.garboard.etcd.rpc.CompactionRequest;
 import io.garboard.etcd.rpc.DeleteRangeRequest;
@@ -31,7 +30,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -40,7 +38,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  * What etcdctl saves here starts a real etcd, and what it saves there starts Garboard, with equal hashes at every revision.
  */
 @Tag("conformance")
-@ExtendWith(ShortLivedProcesses.class)
 class SnapshotTest {
 
     private static final int CHANGES = 500;

@@ -12,7 +12,6 @@ import io.garboard.conformance.harness.Etcdctl;
 import io.garboard.conformance.harness.GarboardCommand;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
-import io.garboard.conformance.harness.ShortLivedProcesses;
 import io.garboard.etcd.rpc.PutRequest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -23,12 +22,10 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The commands {@code history} and {@code undelete} as processes, against Garboard, etcd and an encrypting proxy. */
 @Tag("conformance")
-@ExtendWith(ShortLivedProcesses.class)
 class UndeleteTest {
     private static final Duration PATIENCE = Duration.ofMinutes(3);
     private static final int KEYS = 1_000;

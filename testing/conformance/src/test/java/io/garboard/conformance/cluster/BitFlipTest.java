@@ -9,7 +9,6 @@ import io.garboard.conformance.harness.EtcdClient;
 import io.garboard.conformance.harness.Insist;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
-import io.garboard.conformance.harness.ShortLivedProcesses;
 import io.garboard.etcd.rpc.DeleteRangeRequest;
 import io.garboard.etcd.rpc.HashKVRequest;
 import io.garboard.etcd.rpc.LeaseGrantRequest;
@@ -33,14 +32,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Flips bits anywhere in one member's files, and restarts it as a kubelet would. It must end with its peers' data, or stay down
  * with an error that names the corrupt file and the next step, and no read may be wrong meanwhile. {@code -Dflip.rounds=N} runs more.
  */
 @Tag("conformance")
-@ExtendWith(ShortLivedProcesses.class)
 class BitFlipTest {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
@@ -97,7 +94,7 @@ class BitFlipTest {
                 } catch (AssertionError | RuntimeException e) {
                     throw new AssertionError(
                             "round " + round + " after " + flips + "\n" + victim.logTail()
-                                    + "\nreplay: mvn -Dquickly -Pconformance -pl :conformance -am verify"
+                                    + "\nreplay: mvn -Pconformance -pl :conformance -am verify"
                                     + " -Dtest=BitFlipTest -Dsurefire.failIfNoSpecifiedTests=false -Dseed=" + seed
                                     + " -Dflip.rounds=" + (round + 1),
                             e);

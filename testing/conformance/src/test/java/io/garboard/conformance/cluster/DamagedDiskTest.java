@@ -11,7 +11,6 @@ import io.garboard.conformance.harness.Insist;
 import io.garboard.conformance.harness.Prometheus;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
-import io.garboard.conformance.harness.ShortLivedProcesses;
 import io.garboard.conformance.harness.Tool;
 import io.garboard.etcd.rpc.HashKVRequest;
 import io.garboard.etcd.rpc.PutRequest;
@@ -34,14 +33,12 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Bits flip on one member's disk: it says so and is as good as the others soon after its next start, without an operator.
  */
 @Tag("conformance")
-@ExtendWith(ShortLivedProcesses.class)
 class DamagedDiskTest {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(2);

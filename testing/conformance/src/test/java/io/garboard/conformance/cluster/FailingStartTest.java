@@ -7,7 +7,6 @@ import io.garboard.conformance.harness.Binaries;
 import io.garboard.conformance.harness.ClusterProcesses;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
-import io.garboard.conformance.harness.ShortLivedProcesses;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -17,7 +16,6 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -25,7 +23,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Nothing may be taken for corruption, and all data is served once the faults end.
  */
 @Tag("conformance")
-@ExtendWith(ShortLivedProcesses.class)
 class FailingStartTest {
 
     private static final Duration PATIENCE = Duration.ofMinutes(2);

@@ -11,7 +11,6 @@ import io.garboard.conformance.harness.Insist;
 import io.garboard.conformance.harness.Prometheus;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
-import io.garboard.conformance.harness.ShortLivedProcesses;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.RangeRequest;
@@ -39,7 +38,6 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -50,7 +48,6 @@ import org.junit.jupiter.params.provider.EnumSource;
  * make.
  */
 @Tag("conformance")
-@ExtendWith(ShortLivedProcesses.class)
 class FullDiskTest {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(2);

@@ -13,7 +13,6 @@ import io.garboard.conformance.harness.Prometheus;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerMetrics;
 import io.garboard.conformance.harness.ServerProcess;
-import io.garboard.conformance.harness.ShortLivedProcesses;
 import io.garboard.conformance.harness.SlowDisk;
 import io.garboard.conformance.harness.Tool;
 import java.io.IOException;
@@ -35,11 +34,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** For each real fault, the command, the console, the gauge, the log and a rule name the same problem, and clear when it ends. */
 @Tag("conformance")
-@ExtendWith(ShortLivedProcesses.class)
 class HealthTest extends SelfManagedMembers {
     private static final String VALUE = "not-for-the-log";
 

@@ -11,7 +11,6 @@ import io.garboard.conformance.harness.Prometheus;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerMetrics;
 import io.garboard.conformance.harness.ServerProcess;
-import io.garboard.conformance.harness.ShortLivedProcesses;
 import io.garboard.conformance.harness.Tool;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -21,11 +20,9 @@ import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Neither a repair nor an operator's mistake deletes data, or stops a healthy member. */
 @Tag("conformance")
-@ExtendWith(ShortLivedProcesses.class)
 class LastCopyTest extends SelfManagedMembers {
 
     private static final int RESTART = 75;

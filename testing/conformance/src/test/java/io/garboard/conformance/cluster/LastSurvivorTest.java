@@ -6,7 +6,6 @@ import io.garboard.conformance.harness.Await;
 import io.garboard.conformance.harness.ClusterProcesses;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
-import io.garboard.conformance.harness.ShortLivedProcesses;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -14,11 +13,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The other member is lost for good, the survivor has a corrupt row, and its supervisor restarts it before anybody looks. */
 @Tag("conformance")
-@ExtendWith(ShortLivedProcesses.class)
 class LastSurvivorTest {
 
     @Test

@@ -11,7 +11,6 @@ import io.garboard.conformance.harness.Insist;
 import io.garboard.conformance.harness.PeerLinks;
 import io.garboard.conformance.harness.Release;
 import io.garboard.conformance.harness.ServerProcess;
-import io.garboard.conformance.harness.ShortLivedProcesses;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,14 +20,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Failover between real processes: with encryption and authentication, and beside members of the last release. */
 @Tag("conformance")
-@ExtendWith(ShortLivedProcesses.class)
 class LeadershipMoveTest {
 
     /** On a busy machine an election timeout can come first, and is then the logged reason. */

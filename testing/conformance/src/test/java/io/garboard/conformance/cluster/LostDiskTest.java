@@ -8,19 +8,16 @@ import io.garboard.conformance.harness.EtcdClient;
 import io.garboard.conformance.harness.Etcdctl;
 import io.garboard.conformance.harness.Insist;
 import io.garboard.conformance.harness.ServerProcess;
-import io.garboard.conformance.harness.ShortLivedProcesses;
 import io.garboard.etcd.rpc.MemberListRequest;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * A founder starts again with an empty disk and its first flags, beside a member that missed the last write. The two are a
  * majority; if they took themselves for a new cluster, a write that was answered would be gone.
  */
 @Tag("conformance")
-@ExtendWith(ShortLivedProcesses.class)
 class LostDiskTest {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(2);

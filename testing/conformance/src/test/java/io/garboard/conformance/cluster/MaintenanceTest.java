@@ -4,7 +4,6 @@ import io.garboard.conformance.harness.Await;
 import io.garboard.conformance.harness.ClusterProcesses;
 import io.garboard.conformance.harness.EtcdClient;
 import io.garboard.conformance.harness.ServerProcess;
-import io.garboard.conformance.harness.ShortLivedProcesses;
 import io.garboard.etcd.rpc.MemberAddRequest;
 import io.garboard.etcd.rpc.MemberListRequest;
 import io.garboard.etcd.rpc.MemberPromoteRequest;
@@ -21,14 +20,12 @@ import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * What operators do to a cluster on purpose while clients go on: members come and go, and each is restarted. How long
  * writes paused is printed and not judged; {@code -Dsut=etcd} prints etcd's, {@code -Drounds=N} restarts N times.
  */
 @Tag("conformance")
-@ExtendWith(ShortLivedProcesses.class)
 class MaintenanceTest {
 
     private static final int ROUNDS = Integer.getInteger("rounds", 1);

@@ -7,7 +7,6 @@ import io.garboard.conformance.harness.ClusterProcesses;
 import io.garboard.conformance.harness.Etcdctl;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
-import io.garboard.conformance.harness.ShortLivedProcesses;
 import io.garboard.conformance.harness.Tool;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -16,12 +15,10 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A repeated restore has the same ids and indexes as the first. Files and members of the two must not mix. */
 @Tag("conformance")
-@ExtendWith(ShortLivedProcesses.class)
 class MismatchedFilesTest {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(3);

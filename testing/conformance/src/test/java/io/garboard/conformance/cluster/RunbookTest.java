@@ -10,7 +10,6 @@ import io.garboard.conformance.harness.EtcdClient;
 import io.garboard.conformance.harness.Etcdctl;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
-import io.garboard.conformance.harness.ShortLivedProcesses;
 import io.garboard.conformance.harness.Tool;
 import io.garboard.conformance.kubernetes.KeyServiceTask;
 import io.garboard.etcd.rpc.AlarmRequest;
@@ -30,12 +29,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What {@code docs/clustering.md} says about members that are lost, followed word by word. */
 @Tag("conformance")
-@ExtendWith(ShortLivedProcesses.class)
 class RunbookTest {
 
     private static final Duration PATIENCE = Duration.ofMinutes(5);

@@ -9,18 +9,15 @@ import io.garboard.conformance.harness.Etcdctl;
 import io.garboard.conformance.harness.Prometheus;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
-import io.garboard.conformance.harness.ShortLivedProcesses;
 import io.garboard.conformance.harness.Tool;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Self-managed members form, replace and restore their cluster. */
 @Tag("conformance")
-@ExtendWith(ShortLivedProcesses.class)
 class SelfManagedTest extends SelfManagedMembers {
 
     private static final String SECRET = "/registry/secrets/a/";

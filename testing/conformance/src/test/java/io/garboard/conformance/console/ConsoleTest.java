@@ -9,7 +9,6 @@ import io.garboard.conformance.harness.EtcdClient;
 import io.garboard.conformance.harness.Release;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
-import io.garboard.conformance.harness.ShortLivedProcesses;
 import io.garboard.conformance.harness.Tool;
 import io.garboard.etcd.auth.Permission;
 import io.garboard.etcd.rpc.AuthEnableRequest;
@@ -25,12 +24,10 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The console as people meet it: in a browser, by what they want to know. */
 @Tag("conformance")
-@ExtendWith(ShortLivedProcesses.class)
 final class ConsoleTest {
 
     private static final List<String> VIEWS =

@@ -10,7 +10,6 @@ import io.garboard.conformance.harness.Etcdctl;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerMetrics;
 import io.garboard.conformance.harness.ServerProcess;
-import io.garboard.conformance.harness.ShortLivedProcesses;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;
@@ -25,14 +24,12 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Gives etcd and Garboard the same configuration files, and expects the same behaviour of both. */
 @Tag("conformance")
-@ExtendWith(ShortLivedProcesses.class)
 final class ConfigSpellingsTest {
 
     private static final String BASE = """

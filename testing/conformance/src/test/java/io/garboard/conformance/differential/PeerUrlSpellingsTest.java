@@ -9,7 +9,6 @@ import io.garboard.conformance.harness.Etcdctl;
 import io.garboard.conformance.harness.Insist;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
-import io.garboard.conformance.harness.ShortLivedProcesses;
 import io.garboard.etcd.rpc.MemberAddRequest;
 import io.garboard.etcd.rpc.MemberRemoveRequest;
 import io.grpc.StatusRuntimeException;
@@ -24,12 +23,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Which peer URLs etcd and Garboard take, and whether they connect to them. */
 @Tag("conformance")
-@ExtendWith(ShortLivedProcesses.class)
 class PeerUrlSpellingsTest {
 
     /** Each leads to 127.0.0.1 without a name server. */

@@ -8,7 +8,6 @@ import io.garboard.conformance.harness.EncryptionFiles;
 import io.garboard.conformance.harness.EtcdClient;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
-import io.garboard.conformance.harness.ShortLivedProcesses;
 import io.garboard.etcd.rpc.RangeRequest;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,12 +16,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Two proxies in front of an etcd that has Secrets in clear: they encrypt them, change keys, and turn everything back. */
 @Tag("conformance")
-@ExtendWith(ShortLivedProcesses.class)
 class EncryptingProxiesTest {
 
     private static final List<String> SECRETS = List.of("/registry/secrets/");

@@ -9,7 +9,6 @@ import io.garboard.conformance.harness.EtcdClient;
 import io.garboard.conformance.harness.Prometheus;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
-import io.garboard.conformance.harness.ShortLivedProcesses;
 import io.garboard.conformance.harness.Tool;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -21,14 +20,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Secrets are in clear for clients and for nobody else, whatever happens to the process and the keys. */
 @Tag("conformance")
-@ExtendWith(ShortLivedProcesses.class)
 class EncryptionTest {
 
     private static final List<String> SECRETS = List.of("/registry/secrets/");

@@ -12,7 +12,6 @@ import io.garboard.conformance.harness.Prometheus;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerMetrics;
 import io.garboard.conformance.harness.ServerProcess;
-import io.garboard.conformance.harness.ShortLivedProcesses;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.RangeRequest;
 import java.nio.file.Path;
@@ -20,12 +19,10 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Secrets of a control plane whose {@code --etcd-prefix} the store was not told of. */
 @Tag("conformance")
-@ExtendWith(ShortLivedProcesses.class)
 class OtherPrefixTest {
 
     private static final Duration PATIENCE = Duration.ofMinutes(3);

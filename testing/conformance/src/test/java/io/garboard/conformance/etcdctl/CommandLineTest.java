@@ -10,7 +10,6 @@ import io.garboard.conformance.harness.Etcdctl;
 import io.garboard.conformance.harness.Etcdctl.Result;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
-import io.garboard.conformance.harness.ShortLivedProcesses;
 import io.garboard.conformance.harness.Tool;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -23,12 +22,10 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The {@code garboard} command with the habits of an etcdctl user. */
 @Tag("conformance")
-@ExtendWith(ShortLivedProcesses.class)
 class CommandLineTest {
     @TempDir
     @SuppressWarnings("NullAway.Init")

@@ -8,7 +8,6 @@ import io.garboard.conformance.harness.Etcdctl;
 import io.garboard.conformance.harness.Prometheus;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
-import io.garboard.conformance.harness.ShortLivedProcesses;
 import io.garboard.conformance.harness.Tool;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -25,7 +24,6 @@ import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -33,7 +31,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** etcd and Garboard get the same keys and chains, made by openssl, cfssl and kubeadm. Who starts, and who gets in? */
 @Tag("conformance")
-@ExtendWith(ShortLivedProcesses.class)
 class TlsDifferentialTest {
     private static final List<ServerKind> BOTH = List.of(ServerKind.ETCD, ServerKind.GARBOARD_LMDB);
     private static final List<String> SERVERS = List.of(

@@ -25,7 +25,8 @@ public final class GarboardCommand {
             options.addAll(ClassArchive.options());
             return ofJar(Binaries.garboardJar(), options);
         }
-        if (ShortLivedProcesses.isActive()) {
+        ClassCosts.JVM_STARTS.increment();
+        if (!BusyServers.useC2()) {
             options.add("-XX:TieredStopAtLevel=1");
         }
         options.addAll(configured(""));
@@ -44,6 +45,7 @@ public final class GarboardCommand {
     }
 
     static List<String> ofJar(Path jar, List<String> jvmOptions) {
+        ClassCosts.JVM_STARTS.increment();
         List<String> command = new ArrayList<>(List.of(Binaries.java().toString()));
         command.addAll(jvmOptions);
         command.addAll(jarOptions());

@@ -28,8 +28,13 @@ public enum Tool {
         return GarboardCommand.withOptions(List.of());
     }
 
-    /** Runs it, whatever comes of it. */
+    /** Runs it, whatever comes of it. Garboard's commands run in this JVM, unless {@code -Dspawn=true} is set. */
     public Result run(String... arguments) throws IOException, InterruptedException {
+        // Undelete may ask on the standard input, which is Surefire's here.
+        boolean asks = List.of(arguments).contains("undelete");
+        if (this == GARBOARD && !asks && !Boolean.getBoolean("spawn")) {
+            return InProcessCommands.run(List.of(arguments), TIMEOUT_SECONDS);
+        }
         // As the launcher runs commands in a small container. C2 would double the CPU of these short ones.
         List<String> command = new ArrayList<>(
                 this == ETCDUTL ? command() : GarboardCommand.withOptions(List.of("-XX:TieredStopAtLevel=1")));

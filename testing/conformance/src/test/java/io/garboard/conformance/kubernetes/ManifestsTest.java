@@ -13,7 +13,6 @@ import io.garboard.conformance.harness.Binaries;
 import io.garboard.conformance.harness.Children;
 import io.garboard.conformance.harness.Etcdctl;
 import io.garboard.conformance.harness.ServerProcess;
-import io.garboard.conformance.harness.ShortLivedProcesses;
 import io.garboard.conformance.harness.Tool;
 import java.io.IOException;
 import java.net.URI;
@@ -33,12 +32,10 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The examples and the chart, against the API server that {@code bin/local-apiserver} starts. */
 @Tag("conformance")
-@ExtendWith(ShortLivedProcesses.class)
 class ManifestsTest {
 
     private static final Duration PATIENCE = Duration.ofMinutes(3);

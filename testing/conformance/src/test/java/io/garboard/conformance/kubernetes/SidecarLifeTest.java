@@ -8,18 +8,15 @@ import io.garboard.conformance.harness.Binaries;
 import io.garboard.conformance.harness.EncryptionFiles;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
-import io.garboard.conformance.harness.ShortLivedProcesses;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** One data directory under a running control plane: etcd, then Garboard, then encryption, then two more backends. */
 @Tag("conformance")
-@ExtendWith(ShortLivedProcesses.class)
 class SidecarLifeTest {
     @Test
     void kubectlReadsTheSameObjectsAfterEachStep(@TempDir Path directory) throws Exception {

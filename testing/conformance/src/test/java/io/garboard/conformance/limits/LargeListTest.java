@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.util.concurrent.Futures;
 import com.google.protobuf.ByteString;
+import io.garboard.conformance.harness.BusyServers;
 import io.garboard.conformance.harness.EncryptionFiles;
 import io.garboard.conformance.harness.EtcdClient;
 import io.garboard.conformance.harness.Insist;
@@ -32,12 +33,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Lists that exceed all memory of the smallest container, from a member and through a proxy. */
 @Tag("conformance")
+@ExtendWith(BusyServers.class)
 class LargeListTest {
 
     private static final int ROWS = 2_100;

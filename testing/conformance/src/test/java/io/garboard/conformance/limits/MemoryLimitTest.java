@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import io.garboard.conformance.etcdctl.Certificates;
 import io.garboard.conformance.harness.Await;
 import io.garboard.conformance.harness.Binaries;
+import io.garboard.conformance.harness.BusyServers;
 import io.garboard.conformance.harness.EtcdClient;
 import io.garboard.conformance.harness.Insist;
 import io.garboard.conformance.harness.ProcessLimits;
@@ -50,6 +51,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -58,6 +60,7 @@ import org.junit.jupiter.api.io.TempDir;
  * {@code -Dseed=N} gives another mix.
  */
 @Tag("conformance")
+@ExtendWith(BusyServers.class)
 class MemoryLimitTest {
 
     private static final long SEED = Long.getLong("seed", 1);

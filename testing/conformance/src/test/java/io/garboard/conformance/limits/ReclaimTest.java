@@ -12,7 +12,6 @@ import io.garboard.conformance.harness.Insist;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerMetrics;
 import io.garboard.conformance.harness.ServerProcess;
-import io.garboard.conformance.harness.ShortLivedProcesses;
 import io.garboard.conformance.harness.Tool;
 import io.garboard.etcd.rpc.PutRequest;
 import io.grpc.StatusRuntimeException;
@@ -24,14 +23,12 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** What happens to a full store with no command to it. */
 @Tag("conformance")
-@ExtendWith(ShortLivedProcesses.class)
 class ReclaimTest {
 
     private static final Duration PATIENCE = Duration.ofMinutes(3);

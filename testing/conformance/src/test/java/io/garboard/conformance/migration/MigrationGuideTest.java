@@ -8,7 +8,6 @@ import io.garboard.conformance.harness.Children;
 import io.garboard.conformance.harness.Etcdctl;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
-import io.garboard.conformance.harness.ShortLivedProcesses;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,12 +19,10 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the commands of docs/migration.md as they are printed, with other directories and ports. */
 @Tag("conformance")
-@ExtendWith(ShortLivedProcesses.class)
 class MigrationGuideTest {
 
     private static final List<Integer> PORTS = List.of(2379, 2380, 3379, 4379, 4380);

@@ -9,7 +9,6 @@ import io.garboard.conformance.harness.EtcdClient;
 import io.garboard.conformance.harness.Etcdctl;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
-import io.garboard.conformance.harness.ShortLivedProcesses;
 import io.garboard.conformance.harness.Tool;
 import io.garboard.etcd.mvcc.Event;
 import io.garboard.etcd.rpc.AlarmRequest;
@@ -36,12 +35,10 @@ import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code garboard migrate} under load: {@code -Dseed=N} for another one, {@code -Dkills=N} for more interruptions. */
 @Tag("conformance")
-@ExtendWith(ShortLivedProcesses.class)
 class MigrationTest {
 
     private static final int REVISIONS = 100;

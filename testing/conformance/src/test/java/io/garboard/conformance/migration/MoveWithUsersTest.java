@@ -7,7 +7,6 @@ import io.garboard.conformance.harness.EncryptionFiles;
 import io.garboard.conformance.harness.Etcdctl;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
-import io.garboard.conformance.harness.ShortLivedProcesses;
 import io.garboard.conformance.harness.Tool;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,12 +15,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An etcd that asks everybody who they are: proxies encrypt what is in it, and go over to its successor. */
 @Tag("conformance")
-@ExtendWith(ShortLivedProcesses.class)
 class MoveWithUsersTest {
 
     private static final String ROOT = "root:correct horse";

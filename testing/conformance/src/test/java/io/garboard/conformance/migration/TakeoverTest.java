@@ -7,7 +7,6 @@ import io.garboard.conformance.cluster.ClusterUnderLoad;
 import io.garboard.conformance.harness.EtcdClient;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
-import io.garboard.conformance.harness.ShortLivedProcesses;
 import io.garboard.conformance.harness.Tool;
 import io.garboard.etcd.rpc.AlarmRequest;
 import io.garboard.etcd.rpc.PutRequest;
@@ -27,7 +26,6 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -35,7 +33,6 @@ import org.junit.jupiter.api.io.TempDir;
  * lost, nothing read is old, no event is missed or repeated.
  */
 @Tag("conformance")
-@ExtendWith(ShortLivedProcesses.class)
 class TakeoverTest {
 
     private static final int KEYS_AT_ONCE = 100;

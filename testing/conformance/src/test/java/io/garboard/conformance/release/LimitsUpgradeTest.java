@@ -12,7 +12,6 @@ import io.garboard.conformance.harness.ProcessLimits;
 import io.garboard.conformance.harness.Release;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
-import io.garboard.conformance.harness.ShortLivedProcesses;
 import io.garboard.etcd.rpc.HashKVRequest;
 import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.etcd.rpc.TxnRequest;
@@ -23,11 +22,9 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Stores that are at a limit when they are upgraded. */
 @Tag("conformance")
-@ExtendWith(ShortLivedProcesses.class)
 class LimitsUpgradeTest {
 
     private static final Duration PATIENCE = Duration.ofMinutes(3);

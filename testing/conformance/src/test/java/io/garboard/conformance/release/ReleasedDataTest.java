@@ -9,14 +9,12 @@ import io.garboard.conformance.harness.Etcdctl;
 import io.garboard.conformance.harness.Release;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
-import io.garboard.conformance.harness.ShortLivedProcesses;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -26,7 +24,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  * resources/released/data} lacks. Each has a data directory, its test key, and what that release served from it.
  */
 @Tag("conformance")
-@ExtendWith(ShortLivedProcesses.class)
 class ReleasedDataTest {
     @TempDir
     private Path directory;
@@ -49,16 +46,18 @@ class ReleasedDataTest {
         }
     }
 
-    static Stream<Sample> lastTwo() {
-        return Release.lastTwo().flatMap(Sample::of);
+    static Stream<Sample> samples() {
+        return Stream.of(Release.values()).flatMap(Sample::of);
     }
 
-    static Stream<Sample> older() {
-        return Release.older().flatMap(Sample::of);
+    /** A recording needs only the release that is being added. */
+    static Stream<Sample> live() {
+        return Boolean.getBoolean("record") ? Sample.of(Release.latest()) : samples();
     }
 
+    @Tag("slow")
     @ParameterizedTest
-    @MethodSource("lastTwo")
+    @MethodSource("live")
     void aDataDirectoryOpensWhole(Sample sample) throws Exception {
         try (ServerProcess server = prepare(sample)) {
             server.release(sample.release().serverJar());
@@ -97,15 +96,8 @@ class ReleasedDataTest {
         }
     }
 
-    @Tag("slow")
     @ParameterizedTest
-    @MethodSource("older")
-    void soDoesOneThatAnOlderReleaseHasJustWritten(Sample sample) throws Exception {
-        aDataDirectoryOpensWhole(sample);
-    }
-
-    @ParameterizedTest
-    @MethodSource("older")
+    @MethodSource("samples")
     void aStoredDataDirectoryOpensWhole(Sample sample) throws Exception {
         assertThat(sample.archive())
                 .as("record it as CONTRIBUTING.md says under Releasing")

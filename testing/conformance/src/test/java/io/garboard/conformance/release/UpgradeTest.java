@@ -15,7 +15,6 @@ import io.garboard.conformance.harness.Insist;
 import io.garboard.conformance.harness.Release;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
-import io.garboard.conformance.harness.ShortLivedProcesses;
 import io.garboard.conformance.harness.Tool;
 import io.garboard.etcd.rpc.PutRequest;
 import java.nio.file.Files;
@@ -28,14 +27,12 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** A cluster of an earlier release upgrades member by member. */
 @Tag("conformance")
-@ExtendWith(ShortLivedProcesses.class)
 class UpgradeTest {
     private static final Duration PATIENCE = Duration.ofMinutes(3);
 

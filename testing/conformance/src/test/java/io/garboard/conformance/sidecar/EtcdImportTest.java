@@ -9,18 +9,15 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.garboard.conformance.harness.ClusterProcesses;
 import io.garboard.conformance.harness.ServerProcess;
-import io.garboard.conformance.harness.ShortLivedProcesses;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("conformance")
-@ExtendWith(ShortLivedProcesses.class)
 class EtcdImportTest {
     @Test
     void garboardTakesTheDirectoryOfAStoppedEtcd() throws Exception {
