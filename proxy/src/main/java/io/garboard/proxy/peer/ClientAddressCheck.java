@@ -81,7 +81,7 @@ final class ClientAddressCheck extends SimpleDecoratingHttpService {
         }
     }
 
-    private static @Nullable X509Certificate certificate(SSLSession session) {
+    static @Nullable X509Certificate certificate(SSLSession session) {
         try {
             return (X509Certificate) session.getPeerCertificates()[0];
         } catch (SSLPeerUnverifiedException e) {

@@ -44,6 +44,9 @@ final class PeerProtocol {
      */
     static final AsciiString NO_HISTORY = AsciiString.cached("garboard-no-history");
 
+    /** There if the sender of a stream knows that its receiver has run. Earlier releases send none. */
+    static final AsciiString RECEIVER_HAS_RUN = AsciiString.cached("garboard-receiver-has-run");
+
     /** The {@code HistoryOrigin} of the sender of a stream, or of the response to one. Earlier releases send none. */
     static final AsciiString ORIGIN = AsciiString.cached("garboard-origin");
 
@@ -68,6 +71,11 @@ final class PeerProtocol {
     static final AsciiString CLUSTER_ID = AsciiString.cached("x-etcd-cluster-id");
 
     private PeerProtocol() {}
+
+    /** Whether the sender, a Garboard or an etcd, takes the receiver for a member of its cluster. */
+    static boolean isForMember(RequestHeaders headers) {
+        return headers.contains(TO) || headers.contains(CLUSTER_ID);
+    }
 
     /** The headers of a request from one member to another. */
     static RequestHeadersBuilder request(long clusterId, long from, long to, String path) {

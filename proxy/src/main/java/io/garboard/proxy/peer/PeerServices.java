@@ -1,5 +1,9 @@
 package io.garboard.proxy.peer;
 
+import io.garboard.proxy.tls.PeerTlsConfig;
+import javax.net.ssl.SSLSession;
+import com.linecorp.armeria.server.ServiceRequestContext;
+
 import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.common.HttpRequest;
@@ -47,6 +51,22 @@ final class PeerServices {
         builder.service(PeerProtocol.MEMBERS, (ctx, req) -> members(req));
         builder.service(PeerProtocol.VERSION_PATH, (ctx, req) -> version(req));
         builder.serviceUnder("/", (ctx, req) -> notFound());
+        PeerTlsConfig tls = context.config().tls();
+        if (tls != null && tls.trustsCallers()) {
+            builder.decorator((delegate, ctx, req) -> {
+                String authority = req.authority();
+                if (authority != null && PeerProtocol.isForMember(req.headers()) && hasCertificate(ctx)) {
+                    context.handler().calledAsMember(authority, req.headers().contains(PeerProtocol.RECEIVER_HAS_RUN));
+                }
+                return delegate.serve(ctx, req);
+            });
+        }
+    }
+
+    /** A listener may be without TLS although another has it. */
+    private static boolean hasCertificate(ServiceRequestContext ctx) {
+        SSLSession session = ctx.sslSession();
+        return session != null && ClientAddressCheck.certificate(session) != null;
     }
 
     StreamService streams() {

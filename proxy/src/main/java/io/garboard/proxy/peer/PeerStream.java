@@ -148,6 +148,9 @@ final class PeerStream implements StreamRequest.Owner {
         if (!context.handler().hasHistory()) {
             builder.add(PeerProtocol.NO_HISTORY, "true");
         }
+        if (context.handler().isStarted(memberId)) {
+            builder.add(PeerProtocol.RECEIVER_HAS_RUN, "true");
+        }
         return builder.build();
     }
 

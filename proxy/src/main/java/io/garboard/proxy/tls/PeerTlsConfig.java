@@ -41,6 +41,11 @@ public record PeerTlsConfig(
         }
     }
 
+    /** Whether a caller's certificate proves that it may be a member. */
+    public boolean trustsCallers() {
+        return verifyServers && server.trustedCaFile() != null;
+    }
+
     /** What is shown to members that are called, and by what they are judged. */
     TlsConfig client() {
         return new TlsConfig(

@@ -55,6 +55,8 @@ public enum Name {
     PURGED(WAL, "purged-"),
     LOST_DATA(WAL, "lost-data-"),
     DIVERGED(WAL, "diverged-"),
+    CLAIMED(WAL, "claimed-"),
+    FOUNDED_ALONE(WAL, "founded-alone"),
     OBSOLETE(WAL, "obsolete"),
     SUPERSEDED(WAL, "superseded"),
     FORMING(WAL, "forming"),

@@ -78,6 +78,16 @@ final class MemberRemoval {
         stop(reason, 0);
     }
 
+    /** Clients must not take its data for their cluster's, so it stops at once. */
+    void claimed() {
+        if (!stopping.get()) {
+            Exclusion.CLAIMED.record(markers, memberId);
+            String reason = Exclusion.CLAIMED.reason(memberId);
+            logOnce(reason);
+            stop(reason, 0);
+        }
+    }
+
     private void logOnce(String reason) {
         if (logged.compareAndSet(false, true)) {
             LOG.error("{}", reason);

@@ -1,5 +1,7 @@
 package io.garboard.core.member;
 
+import io.garboard.core.member.bootstrap.SoleFounder;
+
 import com.google.protobuf.ByteString;
 import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.error.EtcdError;
@@ -46,6 +48,7 @@ final class PeerRequestHandler implements PeerHandler {
     private final MemberRemoval removal;
     private final MemberSnapshots snapshots;
     private final KnownHistory history;
+    private final SoleFounder founder;
     private final int knownFormat;
     private final MemberSoftware software;
     private final LongAdder heartbeatSendFailures = new LongAdder();
@@ -59,6 +62,7 @@ final class PeerRequestHandler implements PeerHandler {
             MemberRemoval removal,
             MemberSnapshots snapshots,
             KnownHistory history,
+            SoleFounder founder,
             int knownFormat,
             MemberSoftware software) {
         this.software = software;
@@ -70,6 +74,7 @@ final class PeerRequestHandler implements PeerHandler {
         this.removal = removal;
         this.snapshots = snapshots;
         this.history = history;
+        this.founder = founder;
     }
 
     @Override
@@ -139,6 +144,13 @@ final class PeerRequestHandler implements PeerHandler {
         // Otherwise the refusal is of a handshake from before this member's first start was published.
         if (!node.hasDurableHistory()) {
             removal.lostHistory(byMemberId);
+        }
+    }
+
+    @Override
+    public void calledAsMember(String authority, boolean hasRun) {
+        if (founder.isClaimed(authority, hasRun)) {
+            removal.claimed();
         }
     }
 

@@ -1,5 +1,7 @@
 package io.garboard.core.member;
 
+import io.garboard.core.member.bootstrap.SoleFounder;
+
 import com.google.protobuf.ByteString;
 import io.garboard.core.apply.ReplicatedState;
 import io.garboard.core.compaction.AutoCompaction;
@@ -74,6 +76,7 @@ public final class RaftMember implements Member, AutoCloseable {
     private final Scheduler scheduler;
     private final PeerNetwork network;
     private final MemberRemoval removal;
+    private final SoleFounder founder;
     private final PeerAddresses addresses;
     private final MemberSnapshots snapshots;
     private final RaftNode node;
@@ -175,7 +178,15 @@ public final class RaftMember implements Member, AutoCloseable {
         this.engines = engines;
         engines.bind(markers, identity, environment.random());
         state = MemberState.open(config, environment, engines.engine(), observers, faults);
-        KnownHistory history = openHistory(markers, state);
+        KnownHistory history;
+        try {
+            history = new KnownHistory(markers, state.members());
+            history.record();
+            founder = new SoleFounder(markers, state.members(), self, () -> state.store().currentRevision() <= 1);
+        } catch (IOException e) {
+            closeAfter(e, state);
+            throw e;
+        }
         scheduler = new Scheduler(environment);
         network = environment.network();
         removal = new MemberRemoval(self, state.members(), markers, scheduler, environment.removal());
@@ -191,6 +202,9 @@ public final class RaftMember implements Member, AutoCloseable {
         machine = state.machine(config, nanoClock, snapshots.incoming(), () -> {
             try {
                 history.record();
+                if (state.members().members().size() > 1) {
+                    founder.confirm();
+                }
             } catch (IOException e) {
                 throw new UncheckedIOException("cannot write to the WAL directory", e);
             }
@@ -223,6 +237,8 @@ public final class RaftMember implements Member, AutoCloseable {
                 LogBootstrap.removeOtherMembers(config, environment, machine);
                 engines.forced();
                 Exclusion.DIVERGED.clear(markers, self);
+                founder.confirm();
+                Exclusion.CLAIMED.clear(markers, self);
             }
             node = environment
                     .nodes()
@@ -249,9 +265,7 @@ public final class RaftMember implements Member, AutoCloseable {
                 services,
                 addresses,
                 removal,
-                snapshots,
-                history,
-                environment.commands().known(),
+                snapshots, history, founder, environment.commands().known(),
                 environment.software());
         scrub = new EngineScrub(state.storage(), state.store().hasReadAllRows(), damage -> {
             engines.failed(damage);
@@ -287,16 +301,7 @@ public final class RaftMember implements Member, AutoCloseable {
                 (nanoClock.getAsLong() - startNanos) / 1_000_000);
     }
 
-    private static KnownHistory openHistory(MarkerFiles markers, MemberState state) throws IOException {
-        try {
-            KnownHistory history = new KnownHistory(markers, state.members());
-            history.record();
-            return history;
-        } catch (IOException e) {
-            closeAfter(e, state);
-            throw e;
-        }
-    }
+    
 
     private static void closeAfter(IOException failure, MemberState state) {
         try {
@@ -340,6 +345,11 @@ public final class RaftMember implements Member, AutoCloseable {
             different.complete(ids);
         });
         return different;
+    }
+
+    /** Whether it has founded a cluster alone and is still empty, so that any peer's call would stop it. */
+    public boolean mayHaveLostDisk() {
+        return founder.isInDoubt();
     }
 
     /** For tests. */

@@ -81,6 +81,15 @@ public interface PeerHandler {
      */
     void lostHistory(long byMemberId);
 
+    /**
+     * A process with a trusted certificate has called this address as that of a member of its cluster, whichever that is. May block
+     * for the disk, once.
+     *
+     * @param authority the host and port that it has dialled
+     * @param hasRun whether that member has run in its cluster
+     */
+    default void calledAsMember(String authority, boolean hasRun) {}
+
     /** Where this member's history began. Members whose origins conflict exchange no messages. */
     default HistoryOrigin origin() {
         return HistoryOrigin.UNKNOWN;

@@ -1,5 +1,7 @@
 package io.garboard.core.startup;
 
+import io.garboard.core.datadir.Name;
+
 import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.member.bootstrap.Exclusion;
 import io.garboard.core.member.state.ClusterSettings;
@@ -102,6 +104,9 @@ public final class Bootstrap {
             if (member.id() == memberId && !member.clientUrls().isEmpty()) {
                 throw lostData(memberId, "has already been bootstrapped.");
             }
+        }
+        if (founding.settings().founders().size() == 1 && !rules.forceNew()) {
+            wal.add(Name.FOUNDED_ALONE.text());
         }
         return founding;
     }

@@ -44,7 +44,7 @@ public final class ManagedStartup {
     private static final Logger LOG = LoggerFactory.getLogger(ManagedStartup.class);
 
     /** A running member redials its peers every second. */
-    private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(3);
+    public static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private static final int CALLERS_MAX = 16;
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(30);
@@ -201,6 +201,9 @@ public final class ManagedStartup {
             } else if (step instanceof Step.Found) {
                 LOG.info("founding a new cluster: every member is empty, and there is no backup");
                 setAside(policy);
+                if (goal.members().size() == 1) {
+                    dir.add(Name.FOUNDED_ALONE);
+                }
                 return new Startup.Plan(
                         policy.backend(true),
                         startup.rules().forFirstStart(List.of(founder(own)), List.of()),

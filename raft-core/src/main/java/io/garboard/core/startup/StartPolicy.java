@@ -103,6 +103,12 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
                     : stop("this member has committed entries that its cluster lacks. To keep them, stop the others and"
                             + " set continue-from: {id: NEW-ID, member: " + flags.name()
                             + "}; to drop them, move its data and WAL directories aside");
+        } else if (state.exclusion() == Exclusion.CLAIMED && !force) {
+            return flags.goal() == null
+                    ? new Step.Refuse(exclusionText(Exclusion.CLAIMED), true)
+                    : stop("this member founded an empty cluster, but a running cluster has its peer URL. To rejoin"
+                            + " that, move this member's data and WAL directories aside; to keep its own data, set"
+                            + " continue-from: {id: NEW-ID, member: " + flags.name() + "}");
         } else if (isCorrupt()) {
             boolean hasSource = !force || (state.walFromStart() && !state.rebuilding());
             return state.replaceable() && hasSource ? new Step.Quarantine() : new Step.Salvage(flags.dropDamagedRows());

@@ -35,7 +35,7 @@ public final class SelfManagedFlags {
     private SelfManagedFlags(FlagValues flags, InitialCluster own, @Nullable PeerTlsConfig tls) throws ConfigException {
         this.flags = flags;
         this.own = own;
-        this.trustsPeers = tls != null && tls.verifyServers() && tls.server().trustedCaFile() != null;
+        this.trustsPeers = tls != null && tls.trustsCallers();
         this.first = read();
     }
 

@@ -1,5 +1,11 @@
 package io.garboard.server.wiring;
 
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import io.garboard.core.startup.ManagedStartup;
+import io.garboard.proxy.tls.PeerTlsConfig;
+import java.util.concurrent.TimeUnit;
+
 import io.garboard.core.datadir.Name;
 import io.garboard.core.member.RaftMember;
 import io.garboard.core.member.bootstrap.Exclusion;
@@ -41,6 +47,8 @@ record MemberStarter(
         WarmUp warmUp,
         FaultHandler faults) {
 
+    private static final Logger LOG = LoggerFactory.getLogger(MemberStarter.class);
+
     record Started(RaftMember member, MetricsRegistry metrics, StateMachineStorageProvider backend) {}
 
     /** For a member that is not self-managed. */
@@ -48,7 +56,9 @@ record MemberStarter(
         try {
             while (true) {
                 try {
-                    return start(host.startup().next(), () -> null, removal);
+                    Started started = start(host.startup().next(), () -> null, removal);
+                    listenForPeers(started.member());
+                    return started;
                 } catch (StartException e) {
                     if (!host.startup().recovers(e)) {
                         throw e;
@@ -57,6 +67,15 @@ record MemberStarter(
             }
         } catch (IOException e) {
             throw failure(e);
+        }
+    }
+
+    /** Keeps clients and probes away until a cluster that misses this member has had time to call. */
+    private void listenForPeers(RaftMember member) throws InterruptedException {
+        PeerTlsConfig tls = config.proxy().peerTls();
+        if (tls != null && tls.trustsCallers() && member.mayHaveLostDisk()) {
+            LOG.info("this member is empty and alone: listening for running members before serving");
+            TimeUnit.NANOSECONDS.sleep(ManagedStartup.QUIET_NANOS);
         }
     }
 

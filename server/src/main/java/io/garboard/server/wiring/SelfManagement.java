@@ -1,5 +1,7 @@
 package io.garboard.server.wiring;
 
+import io.garboard.core.datadir.DataDir;
+
 import io.garboard.console.health.Problem;
 import io.garboard.console.health.ProblemCode;
 import io.garboard.core.datadir.Name;
@@ -258,7 +260,11 @@ final class SelfManagement implements AutoCloseable {
 
     private void removed(String reason) {
         try {
-            starter.data().dir().add(Name.OBSOLETE);
+            DataDir dir = starter.data().dir();
+            // No cluster has replaced the data of a claimed member, so it must not be set aside unasked.
+            if (dir.suffixes(Name.CLAIMED).isEmpty()) {
+                dir.add(Name.OBSOLETE);
+            }
         } catch (IOException e) {
             LOG.warn("cannot record the removal, so the next start learns of it again: {}", e.toString());
         }

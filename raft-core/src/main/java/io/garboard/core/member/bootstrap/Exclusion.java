@@ -19,7 +19,12 @@ public enum Exclusion {
     DIVERGED(
             Name.DIVERGED,
             "has committed entries that the rest of its cluster lacks. To keep its data instead of theirs, stop them"
-                    + " and start it with --force-new-cluster");
+                    + " and start it with --force-new-cluster"),
+    CLAIMED(
+            Name.CLAIMED,
+            "founded an empty cluster, but a running cluster has its peer URL as a member's, so this node has lost"
+                    + " that cluster's data. To keep this member's own data instead, start it once with"
+                    + " --force-new-cluster");
 
     private static final Logger LOG = LoggerFactory.getLogger(Exclusion.class);
 
@@ -70,10 +75,14 @@ public enum Exclusion {
         }
     }
 
+    public String reason(long memberId) {
+        return "member " + Long.toHexString(memberId) + " " + finding;
+    }
+
     public String describe(Path wal, long memberId) {
         String id = Long.toHexString(memberId);
-        return "an earlier run recorded in " + wal + " that member " + id + " " + finding
-                + ". To rejoin, remove it (etcdctl member remove " + id
+        return "an earlier run recorded in " + wal + " that " + reason(memberId)
+                + ". To rejoin, remove it (etcdctl member remove " + (this == CLAIMED ? "ID, on another member" : id)
                 + "), add it again, and start it with empty data and WAL directories and"
                 + " --initial-cluster-state=existing";
     }
