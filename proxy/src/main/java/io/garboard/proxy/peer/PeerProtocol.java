@@ -1,5 +1,9 @@
 package io.garboard.proxy.peer;
 
+import com.linecorp.armeria.common.HttpHeaders;
+import java.util.List;
+import io.garboard.core.membership.PeerUrls;
+
 import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.RequestHeaders;
@@ -47,6 +51,9 @@ final class PeerProtocol {
     /** There if the sender of a stream knows that its receiver has run. Earlier releases send none. */
     static final AsciiString RECEIVER_HAS_RUN = AsciiString.cached("garboard-receiver-has-run");
 
+    /** The peer URLs at which the sender of a status request asks to be added, separated by commas. */
+    static final AsciiString JOIN_AT = AsciiString.cached("garboard-join-at");
+
     /** The {@code HistoryOrigin} of the sender of a stream, or of the response to one. Earlier releases send none. */
     static final AsciiString ORIGIN = AsciiString.cached("garboard-origin");
 
@@ -75,6 +82,13 @@ final class PeerProtocol {
     /** Whether the sender, a Garboard or an etcd, takes the receiver for a member of its cluster. */
     static boolean isForMember(RequestHeaders headers) {
         return headers.contains(TO) || headers.contains(CLUSTER_ID);
+    }
+
+    /** The URLs in a header, sorted; empty if it is absent or invalid. */
+    static List<String> urls(HttpHeaders headers, AsciiString name) {
+        String text = headers.get(name, "");
+        List<String> parsed = text.isEmpty() ? null : PeerUrls.parse(List.of(text.split(",", -1)));
+        return parsed == null ? List.of() : parsed.stream().sorted().toList();
     }
 
     /** The headers of a request from one member to another. */

@@ -1,5 +1,8 @@
 package io.garboard.proxy.peer;
 
+import java.util.List;
+import com.linecorp.armeria.common.RequestHeaders;
+
 import io.garboard.proxy.tls.PeerTlsConfig;
 import javax.net.ssl.SSLSession;
 import com.linecorp.armeria.server.ServiceRequestContext;
@@ -54,12 +57,23 @@ final class PeerServices {
         PeerTlsConfig tls = context.config().tls();
         if (tls != null && tls.trustsCallers()) {
             builder.decorator((delegate, ctx, req) -> {
-                String authority = req.authority();
-                if (authority != null && PeerProtocol.isForMember(req.headers()) && hasCertificate(ctx)) {
-                    context.handler().calledAsMember(authority, req.headers().contains(PeerProtocol.RECEIVER_HAS_RUN));
+                if (hasCertificate(ctx)) {
+                    noteTrusted(req.headers());
                 }
                 return delegate.serve(ctx, req);
             });
+        }
+    }
+
+    /** What counts although the sender is no member of this cluster. */
+    private void noteTrusted(RequestHeaders headers) {
+        String authority = headers.authority();
+        if (authority != null && PeerProtocol.isForMember(headers)) {
+            context.handler().calledAsMember(authority, headers.contains(PeerProtocol.RECEIVER_HAS_RUN));
+        }
+        List<String> urls = PeerProtocol.urls(headers, PeerProtocol.JOIN_AT);
+        if (!urls.isEmpty()) {
+            context.handler().joinRequested(urls);
         }
     }
 

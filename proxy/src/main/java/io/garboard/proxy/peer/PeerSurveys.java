@@ -42,16 +42,23 @@ public final class PeerSurveys implements AutoCloseable {
      *
      * @param members the peer URLs of each
      * @param clusterId of the caller if it runs; 0 otherwise
+     * @param joinAt the peer URLs at which the caller asks to be added; empty if it does not
      */
-    public Survey ask(List<List<String>> members, long clusterId) throws InterruptedException {
-        if (tls != null && !members.isEmpty()) {
-            tls.reloadIfChanged();
-        }
+    public Survey ask(List<List<String>> members, long clusterId, List<String> joinAt) throws InterruptedException {
         RequestHeadersBuilder request = RequestHeaders.builder(HttpMethod.GET, PeerProtocol.STATUS);
         if (clusterId != 0) {
             request.add(PeerProtocol.CLUSTER, Long.toHexString(clusterId));
         }
-        RequestHeaders headers = request.build();
+        if (!joinAt.isEmpty()) {
+            request.add(PeerProtocol.JOIN_AT, String.join(",", joinAt));
+        }
+        return ask(members, request.build());
+    }
+
+    private Survey ask(List<List<String>> members, RequestHeaders headers) throws InterruptedException {
+        if (tls != null && !members.isEmpty()) {
+            tls.reloadIfChanged();
+        }
         Map<List<String>, CompletableFuture<ManagedStatus>> calls = new LinkedHashMap<>();
         members.forEach(urls -> calls.put(urls, firstOf(urls, url -> ask(url, headers))));
         Map<List<String>, ManagedStatus> answers = new LinkedHashMap<>();

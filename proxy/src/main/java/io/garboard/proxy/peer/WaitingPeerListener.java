@@ -28,12 +28,7 @@ public final class WaitingPeerListener implements AutoCloseable {
                 CommonPools.blockingTaskExecutor(),
                 builder -> builder.serviceUnder("/", (ctx, request) -> {
                     if (request.headers().contains(PeerProtocol.CLUSTER)) {
-                        String urls = request.headers().get(PeerProtocol.PEER_URLS, "");
-                        List<String> parsed = urls.isEmpty() ? null : PeerUrls.parse(List.of(urls.split(",", -1)));
-                        contacted.accept(
-                                parsed == null
-                                        ? List.of()
-                                        : parsed.stream().sorted().toList());
+                        contacted.accept(PeerProtocol.urls(request.headers(), PeerProtocol.PEER_URLS));
                     }
                     return ctx.path().equals(PeerProtocol.STATUS)
                             ? PeerServices.status(status.get())

@@ -21,6 +21,7 @@ public enum Name {
     SETTING_ASIDE(MEMBER, "SETTING-ASIDE"),
     INCOMPLETE(MEMBER, "INCOMPLETE"),
     PUT_BACK(MEMBER, "PUT-BACK-"),
+    CALLER(MEMBER, "caller-"),
     SET_ASIDE(MEMBER, "set-aside"),
     BACKUP(MEMBER, "backup"),
 

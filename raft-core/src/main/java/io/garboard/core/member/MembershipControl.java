@@ -67,6 +67,11 @@ public final class MembershipControl {
         addresses.configured(urls);
     }
 
+    /** The peer URLs of the waiting members that have asked to be added since the last call. */
+    public List<List<String>> takeJoinRequests() {
+        return addresses.takeJoinRequests();
+    }
+
     /** 0 for this member, and for one that is not connected. */
     public long connectedSinceNanos(long memberId) {
         return memberId == status().memberId() ? 0 : network.activeSinceNanos(memberId);

@@ -155,6 +155,11 @@ final class PeerRequestHandler implements PeerHandler {
     }
 
     @Override
+    public void joinRequested(List<String> peerUrls) {
+        addresses.joinRequested(peerUrls);
+    }
+
+    @Override
     public HistoryOrigin origin() {
         return history.origin();
     }

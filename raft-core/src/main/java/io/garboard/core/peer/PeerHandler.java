@@ -90,6 +90,9 @@ public interface PeerHandler {
      */
     default void calledAsMember(String authority, boolean hasRun) {}
 
+    /** A waiting member with a trusted certificate asks to be added at these peer URLs, which are sorted. */
+    default void joinRequested(List<String> peerUrls) {}
+
     /** Where this member's history began. Members whose origins conflict exchange no messages. */
     default HistoryOrigin origin() {
         return HistoryOrigin.UNKNOWN;

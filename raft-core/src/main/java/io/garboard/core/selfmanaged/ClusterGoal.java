@@ -13,13 +13,36 @@ import org.jspecify.annotations.Nullable;
  * @param members sorted by name, each with sorted peer URLs
  * @param mayFound false with {@code --initial-cluster-state=existing}
  * @param authenticated whether peer TLS proves who answers at a peer URL
+ * @param external null unless another tool adds and removes the members
  */
 public record ClusterGoal(
         List<ManagedMember> members,
         boolean mayFound,
         boolean authenticated,
         @Nullable Restore restore,
-        @Nullable ContinueFrom continueFrom) {
+        @Nullable ContinueFrom continueFrom,
+        @Nullable External external) {
+
+    /**
+     * {@code --external-membership}.
+     *
+     * @param listed whether a cluster file names all members; without one, {@code members} is this member alone
+     * @param peers the other peer URLs in {@code --initial-cluster}, which are only asked
+     */
+    public record External(boolean listed, List<List<String>> peers) {
+
+        private static final int RANDOM_BITS = 40;
+        private static final long PREFIX = 0x676264;
+
+        /** The id of a member that a leader adds by itself. Its prefix tells every later leader which learners to promote. */
+        public static long replacementId(long random) {
+            return (PREFIX << RANDOM_BITS) | (random >>> (Long.SIZE - RANDOM_BITS));
+        }
+
+        public static boolean isReplacement(long memberId) {
+            return memberId >>> RANDOM_BITS == PREFIX;
+        }
+    }
 
     /**
      * The decision to restore a backup.
@@ -91,6 +114,15 @@ public record ClusterGoal(
         members = List.copyOf(members);
     }
 
+    public ClusterGoal(
+            List<ManagedMember> members,
+            boolean mayFound,
+            boolean authenticated,
+            @Nullable Restore restore,
+            @Nullable ContinueFrom continueFrom) {
+        this(members, mayFound, authenticated, restore, continueFrom, null);
+    }
+
     public static ManagedMember member(String name, List<String> peerUrls) {
         return ManagedMember.newBuilder()
                 .setName(name)
@@ -99,7 +131,7 @@ public record ClusterGoal(
     }
 
     public ClusterGoal withMembers(List<ManagedMember> others) {
-        return new ClusterGoal(others, mayFound, authenticated, restore, continueFrom);
+        return new ClusterGoal(others, mayFound, authenticated, restore, continueFrom, external);
     }
 
     /** The only member that founds or restores, so that two never do. */

@@ -40,6 +40,7 @@ final class LeaderReconciler {
 
     private @Nullable View view;
     private List<List<String>> wanted = List.of();
+    private List<List<String>> joinRequests = List.of();
     private long changedNanos;
     private long surveyedNanos;
     private long commitIndex = Long.MAX_VALUE;
@@ -88,6 +89,8 @@ final class LeaderReconciler {
         view = seen;
         disconnectedNanos.keySet().removeIf(id -> members.stream().noneMatch(each -> each.id() == id));
         Set<List<String>> urls = new LinkedHashSet<>(wanted);
+        joinRequests = goal.external() == null ? List.of() : member.takeJoinRequests();
+        urls.addAll(joinRequests);
         goal.members().forEach(each -> urls.add(each.getPeerUrlsList()));
         for (ClusterMember each : members) {
             urls.add(MembershipPolicy.urls(each));
@@ -99,7 +102,7 @@ final class LeaderReconciler {
         }
         boolean settled = !expectsLeavers
                 && urls.size() == members.size()
-                && goal.members().size() == members.size()
+                && (goal.external() != null || goal.members().size() == members.size())
                 && disconnectedNanos.isEmpty()
                 && obstacle.isEmpty();
         if (now - changedNanos >= BUSY_NANOS && now - surveyedNanos < (settled ? SETTLED_NANOS : UNSETTLED_NANOS)) {
@@ -138,6 +141,8 @@ final class LeaderReconciler {
         MembershipPolicy policy = new MembershipPolicy(
                 own,
                 goal.authenticated(),
+                goal.external() != null,
+                joinRequests,
                 seen.members,
                 connected,
                 gone,

@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  * <p>During a rolling restart nobody knows which {@code --initial-cluster} is the newer one. So a member is added if any running
  * voter names it, and removed only if it does not name itself, or is gone and nobody names it.
  *
+ * @param external whether another tool adds and removes members, so that only those that have lost their data are replaced
+ * @param joinRequests the peer URLs of waiting members that have asked to be added
  * @param members as applied before the survey began
  * @param connected the ids that the leader reaches, and its own
  * @param gone the ids that it has not reached for a grace period
@@ -28,6 +30,8 @@ import org.jspecify.annotations.Nullable;
 record MembershipPolicy(
         ManagedStatus own,
         boolean authenticated,
+        boolean external,
+        List<List<String>> joinRequests,
         List<ClusterMember> members,
         Set<Long> connected,
         Set<Long> gone,
@@ -64,8 +68,18 @@ record MembershipPolicy(
         return blocked == null ? new Idle("") : blocked;
     }
 
-    /** The peer URLs that some running voter names. */
     List<List<String>> wanted() {
+        if (!external) {
+            return named();
+        }
+        return Stream.of(named().stream(), joinRequests.stream(), members.stream().map(MembershipPolicy::urls))
+                .flatMap(urls -> urls)
+                .distinct()
+                .toList();
+    }
+
+    /** The peer URLs that some running voter names. */
+    private List<List<String>> named() {
         return running()
                 .filter(status -> voters().stream().anyMatch(voter -> voter.id() == status.getMemberId()))
                 .flatMap(status -> status.getWantedList().stream())
@@ -273,6 +287,7 @@ record MembershipPolicy(
         List<List<String>> wanted = wanted();
         return members.stream()
                 .filter(member -> member.learner() && wanted.contains(urls(member)))
+                .filter(member -> !external || ClusterGoal.External.isReplacement(member.id()))
                 .toList();
     }
 

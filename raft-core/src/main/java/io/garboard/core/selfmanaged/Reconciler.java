@@ -86,6 +86,13 @@ public final class Reconciler {
         log.set(ledWait());
     }
 
+    /** No cluster has replaced the data of a claimed member, so that is not marked as obsolete. */
+    public static void recordRemoval(DataDir dir) throws IOException {
+        if (dir.suffixes(Name.CLAIMED).isEmpty()) {
+            dir.add(Name.OBSOLETE);
+        }
+    }
+
     /** What this member answers. Any thread. */
     public ManagedStatus status() {
         NodeStatus node = member.status();
@@ -103,7 +110,7 @@ public final class Reconciler {
                 .addAllRemovedCandidates(leader.removedCandidates())
                 .setWaiting(node.isLeader() ? leader.obstacle() : "");
         for (ClusterMember each : member.members()) {
-            status.addMembers(ManagedMember.newBuilder().setId(each.id()).addAllPeerUrls(each.peerUrls()));
+            status.addMembers(Survey.describe(each));
         }
         return status.build();
     }

@@ -1,5 +1,7 @@
 package io.garboard.core.selfmanaged;
 
+import io.garboard.core.cluster.ClusterMember;
+
 import io.garboard.core.peer.wire.ManagedMember;
 import io.garboard.core.peer.wire.ManagedStatus;
 import java.util.Collections;
@@ -55,6 +57,14 @@ public record Survey(Map<List<String>, ManagedStatus> answers, Map<List<String>,
     public static String newest(List<ManagedStatus> statuses) {
         return Collections.max(statuses, Comparator.comparingLong(ManagedStatus::getAppliedIndex))
                 .getName();
+    }
+
+    public static ManagedMember describe(ClusterMember member) {
+        return ManagedMember.newBuilder()
+                .setId(member.id())
+                .addAllPeerUrls(member.peerUrls())
+                .setUnstarted(!member.isStarted())
+                .build();
     }
 
     public static boolean hasUsableData(ManagedStatus status) {

@@ -57,7 +57,11 @@ record ClusterPolicy(ManagedStatus own, String finding, boolean mayRun, ClusterG
         }
         List<ManagedStatus> inviters = peers().where(peer -> Survey.lists(peer, outside.candidateId()));
         if (!inviters.isEmpty()) {
-            return new Join(inviters.get(0));
+            return new Join(inviters.get(0), outside.candidateId());
+        }
+        Step external = goal.external() == null ? null : new ExternalPolicy(own, finding, goal, outside).decide();
+        if (external != null) {
+            return external;
         }
         Waiting obstacle = leaders.isEmpty() ? obstacleToFounding() : joining(leaders.get(0));
         return obstacle == null ? foundOrRestore() : new Wait(obstacle, true);
@@ -72,6 +76,10 @@ record ClusterPolicy(ManagedStatus own, String finding, boolean mayRun, ClusterG
                     Reason.CONFIGURATION,
                     "no running member has this one in its --initial-cluster: give one of them the new list");
         }
+        return notAdded(leader);
+    }
+
+    static Waiting notAdded(ManagedStatus leader) {
         return new Waiting(
                 Reason.JOINING,
                 "the leader " + leader.getName() + " has not added this member yet"
@@ -323,7 +331,7 @@ record ClusterPolicy(ManagedStatus own, String finding, boolean mayRun, ClusterG
                 Reason.UNWANTED, "--initial-cluster does not name " + own.getName() + ": add it there, or stop it");
     }
 
-    private static Waiting unreadable(Backups.Listing listing) {
+    static Waiting unreadable(Backups.Listing listing) {
         return new Waiting(
                 Reason.BACKUP_STORE,
                 "the backup store may hold this cluster's data, but cannot be read: " + listing.detail()

@@ -46,7 +46,7 @@ public final class ManagedStartup {
     /** A running member redials its peers every second. */
     public static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-    private static final int CALLERS_MAX = 16;
+    
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private final Startup startup;
@@ -61,7 +61,7 @@ public final class ManagedStartup {
     /** Never used by another process, so a member that lost its disk cannot come back under an id that has voted. */
     private long candidateId;
 
-    private final Map<List<String>, Long> callers = new ConcurrentHashMap<>();
+    private final Callers callers;
 
     /** To be recorded once the member runs. */
     private final Set<String> decisions = new TreeSet<>();
@@ -88,8 +88,9 @@ public final class ManagedStartup {
         this.random = random;
         this.nanoClock = nanoClock;
         this.log = new WaitingLog(nanoClock);
-        this.candidateId = random.nextLong() | 1;
+        this.callers = new Callers(dir);
         this.goal = goals.get();
+        this.candidateId = newCandidateId();
         this.contactNanos = nanoClock.getAsLong();
         this.retryNanos = contactNanos + RETRY_NANOS;
         startup.follow(goal);
@@ -114,22 +115,31 @@ public final class ManagedStartup {
      */
     public void contacted(List<String> peerUrls) {
         contactNanos = nanoClock.getAsLong();
-        if (!peerUrls.isEmpty() && (callers.size() < CALLERS_MAX || callers.containsKey(peerUrls))) {
-            callers.put(peerUrls, contactNanos);
-        }
+        callers.called(peerUrls, contactNanos);
     }
 
     /** The peer URLs to ask for the next step. */
     public List<List<String>> targets() {
         goal = goals.get();
         startup.follow(goal);
-        callers.values().removeIf(nanos -> nanoClock.getAsLong() - nanos >= 2 * QUIET_NANOS);
+        ClusterGoal.External external = goal.external();
         // In a rolling restart, this member's list may name nobody of the cluster that adds it.
-        return Stream.concat(
+        return Stream.of(
                         goal.except(status.getName()).stream().<List<String>>map(ManagedMember::getPeerUrlsList),
-                        callers.keySet().stream())
+                        callers.since(nanoClock.getAsLong() - 2 * QUIET_NANOS),
+                        external == null ? Stream.<List<String>>empty() : external.peers().stream())
+                .flatMap(urls -> urls)
                 .distinct()
                 .toList();
+    }
+
+    /** The peer URLs at which this member asks to be added; empty unless it does, and no list would tell the leader. */
+    public List<String> joinRequest() {
+        return goal.external() != null && status.getCandidateId() != 0 ? Survey.ownUrls(status) : List.of();
+    }
+
+    private long newCandidateId() {
+        return goal.external() == null ? random.nextLong() | 1 : ClusterGoal.External.replacementId(random.nextLong());
     }
 
     /**
@@ -147,7 +157,7 @@ public final class ManagedStartup {
         if (survey != null
                 && !survey.where(peer -> peer.getRemovedCandidatesList().contains(candidateId))
                         .isEmpty()) {
-            candidateId = random.nextLong() | 1;
+            candidateId = newCandidateId();
         }
         try {
             return step(survey);
@@ -170,6 +180,7 @@ public final class ManagedStartup {
                             survey,
                             candidateId,
                             isQuiet(),
+                            callers.areRecorded(),
                             () -> backups.list(goal.restore()),
                             preparation.isPrepared(),
                             obstacle);
@@ -180,6 +191,10 @@ public final class ManagedStartup {
                 status = own;
                 return null;
             } else if (step instanceof Step.Wait wait) {
+                // A follower that lags may still call a member that was removed.
+                if (goal.external() != null && (wait.joinable() || !policy.state().obsolete())) {
+                    callers.record();
+                }
                 await(own, wait.waiting(), wait.joinable());
                 return null;
             } else if (step instanceof Step.Start start) {
@@ -189,7 +204,7 @@ public final class ManagedStartup {
                 }
                 return startup.plan(start, policy);
             } else if (step instanceof Step.Join join) {
-                return join(policy, join.inviter(), Objects.requireNonNull(survey));
+                return join(policy, join, Objects.requireNonNull(survey));
             } else if (step instanceof Step.PrepareRestore) {
                 obstacle = prepare(policy, Objects.requireNonNull(survey));
                 if (obstacle.isEmpty()) {
@@ -244,7 +259,8 @@ public final class ManagedStartup {
                 .build();
     }
 
-    private Startup.Plan join(StartPolicy policy, ManagedStatus inviter, Survey survey) throws IOException {
+    private Startup.Plan join(StartPolicy policy, Step.Join join, Survey survey) throws IOException {
+        ManagedStatus inviter = join.inviter();
         if (policy.unusable() != null) {
             LOG.warn("setting this member's data aside: {}", policy.unusable());
         }
@@ -258,13 +274,17 @@ public final class ManagedStartup {
             decisions.add(restore.rejection());
         }
         setAside(policy);
+        if (join.memberId() != candidateId) {
+            // A restart would take the same id, so it must keep what this run acknowledges.
+            keepNewData();
+        }
         List<ClusterMember> members = inviter.getMembersList().stream()
                 .map(member -> new ClusterMember(member.getId(), "", member.getPeerUrlsList(), List.of(), false))
                 .toList();
         return new Startup.Plan(
                 policy.backend(true),
                 startup.rules().forFirstStart(List.of(), members),
-                new WalIdentity(inviter.getClusterId(), candidateId));
+                new WalIdentity(inviter.getClusterId(), join.memberId()));
     }
 
     private Startup.@Nullable Plan restore(StartPolicy policy, ClusterGoal.@Nullable Restore setting)
@@ -333,12 +353,17 @@ public final class ManagedStartup {
      * @param restart ends the process so that its supervisor starts it again
      */
     public Reconciler started(MembershipControl member, Consumer<String> restart) throws IOException {
+        keepNewData();
+        callers.clear();
+        preparation.cancel();
+        return new Reconciler(
+                status.getName(), startup.policy().backend(true), goals, dir, backups, member, nanoClock, restart);
+    }
+
+    private void keepNewData() throws IOException {
         for (String decision : decisions) {
             dir.add(Name.DECIDED, decision);
         }
         new Swap(dir).started();
-        preparation.cancel();
-        return new Reconciler(
-                status.getName(), startup.policy().backend(true), goals, dir, backups, member, nanoClock, restart);
     }
 }

@@ -9,6 +9,7 @@ import java.util.function.Supplier;
  *
  * @param candidateId under which this process would join
  * @param quiet whether no running member has called for a while: one that the flags do not name could
+ * @param wasMember whether a cluster has had this peer URL since the data was lost; only known with external membership
  * @param backups asked only if the decision depends on it
  * @param prepared whether this member is prepared for the restore setting, or has stopped for it
  * @param obstacle why {@link Step.PrepareRestore} has just failed; empty if it has not
@@ -17,6 +18,7 @@ public record Peers(
         Survey survey,
         long candidateId,
         boolean quiet,
+        boolean wasMember,
         Supplier<Backups.Listing> backups,
         boolean prepared,
         String obstacle) {}

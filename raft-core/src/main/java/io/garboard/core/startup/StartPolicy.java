@@ -133,8 +133,11 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
     @Nullable
     String unusable() {
         DataDir dir = state.dir();
+        ClusterGoal goal = flags.goal();
         if (state.exclusion() == Exclusion.LOST_DATA) {
             return exclusionText(Exclusion.LOST_DATA);
+        } else if (state.exclusion() == Exclusion.CLAIMED && goal != null && goal.external() != null) {
+            return "it founded an empty cluster, but a running cluster has its peer URL";
         } else if (flags.goal() != null && state.hasWal() && state.obsolete()) {
             return "it was removed from its cluster, or replaced by a restore";
         } else if (found(Finding.Kind.UNUSABLE)) {

@@ -40,8 +40,8 @@ public sealed interface Step {
     /** Stages the restore, or checks this member against what the founder has staged. */
     record PrepareRestore() implements Step {}
 
-    /** {@code inviter} lists the candidate id, so a quorum has added it. */
-    record Join(ManagedStatus inviter) implements Step {}
+    /** {@code inviter} lists this id, so a quorum has added it. */
+    record Join(ManagedStatus inviter, long memberId) implements Step {}
 
     /** Records that a setting needs nothing more from this member. */
     record NoteDecision(String decision) implements Step {}

@@ -25,6 +25,8 @@ class MembershipPolicyTest {
     private final Set<Long> gone = new HashSet<>();
     private final Set<List<String>> backingOff = new HashSet<>();
     private boolean authenticated = true;
+    private final List<List<String>> joinRequests = new ArrayList<>();
+    private boolean external;
 
     MembershipPolicyTest() {
         for (long id = 1; id <= 5; id++) {
@@ -71,8 +73,7 @@ class MembershipPolicyTest {
     private String decide(long caughtUpIndex) {
         MembershipPolicy.Step step = new MembershipPolicy(
                         answers.get(urls(1)),
-                        authenticated,
-                        members,
+                        authenticated, external, joinRequests, members,
                         connected,
                         gone,
                         backingOff,
@@ -194,5 +195,38 @@ class MembershipPolicyTest {
             delays.add(now - added);
         }
         assertThat(delays).containsExactly(0L, 10L, 20L, 40L, 80L, 160L, 320L, 600L, 600L, 0L);
+    }
+
+    @Test
+    void withExternalMembershipNoListRemovesAMemberOrPromotesALearner() {
+        external = true;
+        runsAlone(1, 2, 3, 4);
+        isGone(5);
+        members.add(new ClusterMember(6, "m6", urls(6), List.of(), true));
+        runsAlone(6);
+        assertThat(decide(10)).isEqualTo("Idle[obstacle=]");
+    }
+
+    @Test
+    void withExternalMembershipOnlyAMemberThatAsksIsAddedAgain() {
+        external = true;
+        runsAlone(1, 2, 3, 4);
+        emptied(5);
+        assertThat(decide(10)).isEqualTo("REMOVE 5");
+        members.remove(4);
+        assertThat(decide(10)).isEqualTo("Idle[obstacle=]");
+        joinRequests.add(urls(5));
+        assertThat(decide(10)).isEqualTo("ADD_LEARNER 105");
+    }
+
+    private void runsAlone(long... ids) {
+        for (long id : ids) {
+            runs(id, 0);
+            answers.put(
+                    urls(id),
+                    answers.get(urls(id)).toBuilder()
+                            .addWanted(ClusterGoal.member("m" + id, urls(id)))
+                            .build());
+        }
     }
 }

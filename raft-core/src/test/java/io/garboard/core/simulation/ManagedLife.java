@@ -182,7 +182,7 @@ final class ManagedLife implements SimulatedThreads.Planner {
                 network,
                 reason -> {
                     try {
-                        machine.dir.add(Name.OBSOLETE);
+                        Reconciler.recordRemoval(machine.dir);
                     } catch (IOException e) {
                         throw new UncheckedIOException(e);
                     }
@@ -212,6 +212,10 @@ final class ManagedLife implements SimulatedThreads.Planner {
 
     Waiting waiting() {
         return reconciler != null ? reconciler.waiting() : startup == null ? null : startup.waiting();
+    }
+
+    List<String> joinRequest() {
+        return member == null ? startup.joinRequest() : List.of();
     }
 
     boolean serves() {

@@ -47,6 +47,9 @@ final class ManagedNetwork implements PeerNetwork {
                 if (other != null && life.member != null) {
                     other.contacted(List.of());
                 }
+                if (other != null && other.reconciler != null && !life.joinRequest().isEmpty()) {
+                    other.network.handler.joinRequested(life.joinRequest());
+                }
                 if (other != null && other.status() != null) {
                     answers.put(urls, other.status());
                 }
@@ -98,6 +101,10 @@ final class ManagedNetwork implements PeerNetwork {
             ManagedLife other = reached(address.peerUrls());
             if (other != null) {
                 other.contacted(life.machine.urls);
+            }
+            if (other != null && other.reconciler != null) {
+                String authority = address.peerUrls().get(0).substring("https://".length());
+                other.network.handler.calledAsMember(authority, handler.isStarted(address.memberId()));
             }
             if (isPeer(other) && other.network.handler.isRemoved(id()) && !other.network.handler.isForcedOut(id())) {
                 handler.removed(address.memberId());

@@ -193,7 +193,7 @@ class ClusterPolicyTest {
             Backups.Histories store) {
         Backups.Listing listing =
                 new Backups.Listing(store, "", Set.of(), store == Backups.Histories.NONE ? "no files" : "");
-        Peers peers = new Peers(new Survey(answers, Map.of()), CANDIDATE, quiet, () -> listing, prepared, "");
+        Peers peers = new Peers(new Survey(answers, Map.of()), CANDIDATE, quiet, false, () -> listing, prepared, "");
         Step step = new ClusterPolicy(own, "", true, goal, peers).decide();
         return step instanceof Step.Wait wait
                 ? wait.waiting().reason().name()

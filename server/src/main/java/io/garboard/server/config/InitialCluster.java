@@ -59,6 +59,10 @@ public record InitialCluster(
                 flags.string("initial-cluster-token"));
     }
 
+    InitialCluster alone() {
+        return new InitialCluster(name, Map.of(name, advertisedPeerUrls), advertisedPeerUrls, existing, token);
+    }
+
     /** The same member with another {@code --initial-cluster}. */
     InitialCluster withMembers(String text) throws ConfigException {
         return new InitialCluster(name, parse(text), advertisedPeerUrls, existing, token);

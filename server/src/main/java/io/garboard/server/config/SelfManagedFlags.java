@@ -1,5 +1,7 @@
 package io.garboard.server.config;
 
+import java.nio.file.Files;
+
 import io.garboard.config.Times;
 import io.garboard.core.selfmanaged.ClusterGoal;
 import io.garboard.proxy.tls.PeerTlsConfig;
@@ -27,6 +29,8 @@ public final class SelfManagedFlags {
             "continue-from-id",
             "continue-from-member");
 
+    private static final String EXTERNAL = "external-membership";
+
     private final FlagValues flags;
     private final InitialCluster own;
     private final boolean trustsPeers;
@@ -49,6 +53,8 @@ public final class SelfManagedFlags {
                 throw new ConfigException("--" + (fromFile ? "cluster-file" : setting) + " needs --self-managed");
             } else if (!flags.isDefault("leave-file")) {
                 throw new ConfigException("--leave-file needs --self-managed");
+            } else if (flags.bool(EXTERNAL)) {
+                throw new ConfigException("--" + EXTERNAL + " needs --self-managed");
             }
             return null;
         }
@@ -56,7 +62,14 @@ public final class SelfManagedFlags {
             throw new ConfigException("--force-new-cluster would act at every restart of a self-managed member: use"
                     + " --continue-from-id and --continue-from-member");
         }
-        if (fromFile && (setting != null || flags.isExplicit("initial-cluster"))) {
+        if (flags.bool(EXTERNAL)) {
+            // Each member would carry a setting out by itself.
+            String other = setting != null ? setting : firstGiven(flags, List.of("leave-file"));
+            if (other != null) {
+                throw new ConfigException("--" + other + " cannot be used with --" + EXTERNAL
+                        + (setting == null ? "" : ": move it into --cluster-file, with the list of all members"));
+            }
+        } else if (fromFile && (setting != null || flags.isExplicit("initial-cluster"))) {
             throw new ConfigException("--" + (setting != null ? setting : "initial-cluster")
                     + " cannot be used with --cluster-file: move it into that file");
         }
@@ -82,7 +95,30 @@ public final class SelfManagedFlags {
     /** Reads the cluster file again, if there is one. */
     public ClusterGoal read() throws ConfigException {
         Path file = file();
+        if (flags.bool(EXTERNAL)) {
+            return external(file == null || Files.notExists(file) ? null : file);
+        }
         return file == null ? goal(flags, own) : read("--cluster-file", file);
+    }
+
+    private ClusterGoal external(@Nullable Path file) throws ConfigException {
+        ClusterGoal goal = file == null ? goal(flags, own.alone()) : read("--cluster-file", file);
+        if (!goal.authenticated()) {
+            throw new ConfigException("--" + EXTERNAL + " needs https peer URLs and --peer-trusted-ca-file");
+        } else if (goal.except(own.name()).size() == goal.members().size()) {
+            throw new ConfigException("--cluster-file " + file + " does not name " + own.name() + ": add it, or delete the file");
+        }
+        List<List<String>> peers = own.members().entrySet().stream()
+                .filter(member -> !member.getKey().equals(own.name()))
+                .map(member -> member.getValue().stream().sorted().toList())
+                .toList();
+        return new ClusterGoal(
+                goal.members(),
+                goal.mayFound(),
+                true,
+                goal.restore(),
+                goal.continueFrom(),
+                new ClusterGoal.External(file != null, peers));
     }
 
     @Nullable

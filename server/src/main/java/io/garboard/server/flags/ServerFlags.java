@@ -37,6 +37,7 @@ public final class ServerFlags {
     /** Our own flags that the help text lists among etcd's. */
     static final Set<String> OWN = Set.of(
             "self-managed",
+            "external-membership",
             "cluster-file",
             "leave-file",
             "restore-id",
@@ -356,6 +357,11 @@ public final class ServerFlags {
                 BOOL,
                 "false",
                 "Form the cluster, replace lost members and follow changes to --initial-cluster automatically. If every member is empty, they restore the newest backup, or START EMPTY if there is none.");
+        flag(
+                "external-membership",
+                BOOL,
+                "false",
+                "Another tool, such as kubeadm, adds and removes the members of a self-managed cluster. They only replace lost disks, and --cluster-file may be absent.");
         flag(
                 "cluster-file",
                 STRING,

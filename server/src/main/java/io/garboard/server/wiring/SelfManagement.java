@@ -108,7 +108,7 @@ final class SelfManagement implements AutoCloseable {
                         new WaitingPeerListener(config.proxy().peers(NO_MEMBER), startup::status, startup::contacted)) {
             startup.contacted(List.of());
             while (true) {
-                Startup.Plan plan = startup.next(surveys().ask(startup.targets(), 0));
+                Startup.Plan plan = startup.next(surveys().ask(startup.targets(), 0, startup.joinRequest()));
                 if (plan != null) {
                     return plan;
                 }
@@ -172,7 +172,7 @@ final class SelfManagement implements AutoCloseable {
             if (targets != null) {
                 Survey survey = targets.isEmpty()
                         ? Survey.NONE
-                        : surveys().ask(targets, running.status().getClusterId());
+                        : surveys().ask(targets, running.status().getClusterId(), List.of());
                 if (closed.getCount() > 0) {
                     running.step(survey);
                 }
@@ -260,11 +260,7 @@ final class SelfManagement implements AutoCloseable {
 
     private void removed(String reason) {
         try {
-            DataDir dir = starter.data().dir();
-            // No cluster has replaced the data of a claimed member, so it must not be set aside unasked.
-            if (dir.suffixes(Name.CLAIMED).isEmpty()) {
-                dir.add(Name.OBSOLETE);
-            }
+            Reconciler.recordRemoval(starter.data().dir());
         } catch (IOException e) {
             LOG.warn("cannot record the removal, so the next start learns of it again: {}", e.toString());
         }

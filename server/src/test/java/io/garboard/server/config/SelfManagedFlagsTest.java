@@ -43,6 +43,9 @@ class SelfManagedFlagsTest {
             --self-managed --continue-from-id=a --continue-from-member=m9    | is not one of [default]
             --self-managed --initial-cluster=m1=http://localhost:2380        | not under its --name
             --self-managed --cluster-file=f --initial-cluster=a=http://a:1   | move it into that file
+            --external-membership                                            | needs --self-managed
+            --self-managed --external-membership                             | needs https peer URLs
+            --self-managed --external-membership --restore-id=a              | the list of all members
             """)
     void refuses(String flags, String error) {
         assertThatThrownBy(() -> load(flags.split(" ", -1)))

@@ -1,5 +1,8 @@
 package io.garboard.core.member.peers;
 
+import java.util.LinkedHashSet;
+import java.util.Set;
+
 import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.member.state.ClusterSettings;
 import io.garboard.core.membership.ClusterMembership;
@@ -28,6 +31,7 @@ public final class PeerAddresses {
     /** The self-reported URLs of peers that were not in the applied membership when they connected, oldest first. */
     private final Map<Long, List<String>> unknownPeers = new LinkedHashMap<>();
 
+    private final Set<List<String>> joinRequests = new LinkedHashSet<>();
     private List<PeerAddress> published = List.of();
     private Map<String, List<String>> configured = Map.of();
     private boolean open;
@@ -88,6 +92,19 @@ public final class PeerAddresses {
         }
         unknownPeers.put(caller.memberId(), caller.peerUrls());
         refresh();
+    }
+
+    /** Members repeat their requests, so one beyond the limit is dropped. */
+    public synchronized void joinRequested(List<String> peerUrls) {
+        if (joinRequests.size() < UNKNOWN_PEERS_MAX) {
+            joinRequests.add(peerUrls);
+        }
+    }
+
+    public synchronized List<List<String>> takeJoinRequests() {
+        List<List<String>> taken = List.copyOf(joinRequests);
+        joinRequests.clear();
+        return taken;
     }
 
     /** Starts passing addresses to the network, which must be running. */

@@ -1,0 +1,93 @@
+package io.garboard.core.startup;
+
+import io.garboard.core.selfmanaged.Backups;
+import io.garboard.core.selfmanaged.ClusterGoal;
+import java.util.List;
+import io.garboard.core.peer.wire.ManagedMember;
+import io.garboard.core.peer.wire.ManagedStatus;
+import org.jspecify.annotations.Nullable;
+import java.util.Objects;
+import io.garboard.core.selfmanaged.Survey;
+import io.garboard.core.selfmanaged.Waiting;
+
+import io.garboard.core.selfmanaged.Waiting.Reason;
+
+/**
+ * The part of {@link ClusterPolicy} for a member without usable data whose member list belongs to another tool. It cannot know who
+ * else may be empty, so it never restores until a cluster file names them all.
+ */
+record ExternalPolicy(ManagedStatus own, String finding, ClusterGoal goal, Peers outside) {
+
+    private static final String LIST_THEM = "list every member as initial-cluster in each one's --cluster-file";
+
+    /** Null if the cluster file's list decides, as for any self-managed member. */
+    @Nullable
+    Step decide() {
+        List<ManagedStatus> listing = outside.survey().where(peer -> seatIn(peer) != null);
+        List<ManagedMember> seats = listing.stream().map(this::seatIn).distinct().toList();
+        // The tool waits for the id that it has added.
+        if (seats.size() == 1
+                && seats.get(0).getUnstarted()
+                && !ClusterGoal.External.isReplacement(seats.get(0).getId())) {
+            return new Step.Join(listing.get(0), seats.get(0).getId());
+        } else if (Objects.requireNonNull(goal.external()).listed()) {
+            return null;
+        }
+        List<ManagedStatus> leaders = outside.survey().where(ManagedStatus::getLeader);
+        return leaders.isEmpty() ? withoutLeader() : join(leaders.get(0));
+    }
+
+    private @Nullable ManagedMember seatIn(ManagedStatus peer) {
+        return peer.getMembersList().stream()
+                .filter(member -> member.getPeerUrlsList().stream().sorted().toList().equals(Survey.ownUrls(own)))
+                .findFirst()
+                .orElse(null);
+    }
+
+    private Step join(ManagedStatus leader) {
+        if (seatIn(leader) == null && !outside.wasMember()) {
+            return hold(
+                    Reason.UNWANTED,
+                    "the cluster has no member at this peer URL. Add it, with kubeadm join or etcdctl member add, or stop it");
+        }
+        return new Step.Wait(ClusterPolicy.notAdded(leader), true);
+    }
+
+    private Step withoutLeader() {
+        Survey peers = outside.survey();
+        List<ManagedStatus> survivors = peers.where(Survey::hasUsableData);
+        if (!survivors.isEmpty()) {
+            return new Step.Wait(
+                    Waiting.noQuorum(
+                            Survey.names(survivors) + " have data, and none is a self-managed leader",
+                            Survey.newest(survivors)),
+                    false);
+        } else if (own.getState() != ManagedStatus.State.EMPTY) {
+            return hold(
+                    Reason.UNUSABLE_DATA,
+                    "no other member answers, and this one cannot use its data. Start the others, or " + LIST_THEM
+                            + " and set " + Waiting.RESTORE_SETTING + ". The cause: " + finding);
+        } else if (outside.wasMember() || !goal.mayFound() || !peers.answers().isEmpty()) {
+            return hold(
+                    Reason.NO_ANSWER,
+                    "this member belongs to a cluster, and no member with data answers " + peers.errors()
+                            + ". Start them with --self-managed. Only if all disks are lost, " + LIST_THEM);
+        } else if (!outside.quiet()) {
+            return hold(Reason.FORMING, "listening for running members");
+        }
+        Backups.Listing backups = outside.backups().get();
+        return switch (backups.histories()) {
+            case NONE -> new Step.Found();
+            case UNKNOWN -> new Step.Wait(ClusterPolicy.unreadable(backups), false);
+            case ONE, SEVERAL, IN_USE ->
+                hold(
+                        Reason.NO_ANSWER,
+                        "the backup store has a cluster's files, and no member calls. Start the others. To restore the"
+                                + " newest backup because all disks are lost, " + LIST_THEM);
+        };
+    }
+
+    private static Step hold(Reason reason, String text) {
+        return new Step.Wait(new Waiting(reason, text), false);
+    }
+}
