@@ -34,6 +34,9 @@ final class PeerProtocol {
     /** A {@code ManagedStatus}. Needs no handshake: the caller may have no cluster yet. */
     static final String STATUS = BASE + "status";
 
+    /** The same for a caller that waits on etcd's data. Every member answers it, self-managed or not. */
+    static final String IMPORT = BASE + "import";
+
     static final AsciiString VERSION_HEADER = AsciiString.cached("garboard-protocol");
     static final AsciiString CLUSTER = AsciiString.cached("garboard-cluster");
     static final AsciiString FROM = AsciiString.cached("garboard-from");
@@ -81,7 +84,7 @@ final class PeerProtocol {
 
     /** Whether the sender, a Garboard or an etcd, takes the receiver for a member of its cluster. */
     static boolean isForMember(RequestHeaders headers) {
-        return headers.contains(TO) || headers.contains(CLUSTER_ID);
+        return headers.contains(TO) || headers.contains(CLUSTER_ID) || headers.path().equals(IMPORT);
     }
 
     /** The URLs in a header, sorted; empty if it is absent or invalid. */

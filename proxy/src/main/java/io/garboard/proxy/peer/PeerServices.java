@@ -51,6 +51,11 @@ final class PeerServices {
                 .build(new CallService(context, handshake));
         builder.service(PeerProtocol.SNAPSHOT, new SnapshotService(context, handshake));
         builder.service(PeerProtocol.STATUS, (ctx, req) -> status(status.get()));
+        builder.service(PeerProtocol.IMPORT, (ctx, req) -> status(context.handler()
+                .importStatus()
+                .setClusterId(context.config().clusterId())
+                .setMemberId(context.config().memberId())
+                .build()));
         builder.service(PeerProtocol.MEMBERS, (ctx, req) -> members(req));
         builder.service(PeerProtocol.VERSION_PATH, (ctx, req) -> version(req));
         builder.serviceUnder("/", (ctx, req) -> notFound());

@@ -55,6 +55,11 @@ public final class PeerSurveys implements AutoCloseable {
         return ask(members, request.build());
     }
 
+    /** The same for a member that waits on etcd's data. */
+    public Survey askAboutImport(List<List<String>> members) throws InterruptedException {
+        return ask(members, RequestHeaders.of(HttpMethod.GET, PeerProtocol.IMPORT));
+    }
+
     private Survey ask(List<List<String>> members, RequestHeaders headers) throws InterruptedException {
         if (tls != null && !members.isEmpty()) {
             tls.reloadIfChanged();
@@ -98,6 +103,8 @@ public final class PeerSurveys implements AutoCloseable {
     private static ManagedStatus parse(AggregatedHttpResponse response) {
         if (response.status().equals(HttpStatus.NOT_FOUND)) {
             throw refusal("it is starting, or runs without --self-managed");
+        } else if (response.status().equals(HttpStatus.UNSUPPORTED_MEDIA_TYPE)) {
+            throw refusal("it runs etcd");
         } else if (!response.status().equals(HttpStatus.OK)) {
             throw refusal(response.status() + "; see its log");
         }

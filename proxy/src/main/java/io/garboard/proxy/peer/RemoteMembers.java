@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 public final class RemoteMembers implements PeerDirectory {
 
     private static final String CANNOT_MIX =
-            "etcd and Garboard members cannot mix. Move the cluster with garboard migrate --from ETCD-CLIENT-URL --save FILE (see migration.md)";
+            "etcd and Garboard members cannot mix. Change every member's image, or move the cluster with garboard migrate --from ETCD-CLIENT-URL --save FILE (see migration.md)";
 
     private final @Nullable PeerTlsConfig tls;
 

@@ -12,7 +12,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Holds the peer URLs of a self-managed member that has not started, and answers only its status. */
+/** Holds the peer URLs of a member that waits to start, and answers only its status. */
 public final class WaitingPeerListener implements AutoCloseable {
 
     private final PeerListeners listeners;
@@ -30,7 +30,7 @@ public final class WaitingPeerListener implements AutoCloseable {
                     if (request.headers().contains(PeerProtocol.CLUSTER)) {
                         contacted.accept(PeerProtocol.urls(request.headers(), PeerProtocol.PEER_URLS));
                     }
-                    return ctx.path().equals(PeerProtocol.STATUS)
+                    return ctx.path().equals(PeerProtocol.STATUS) || ctx.path().equals(PeerProtocol.IMPORT)
                             ? PeerServices.status(status.get())
                             : HttpAnswers.error(HttpStatus.SERVICE_UNAVAILABLE, "the member is waiting to start");
                 }));

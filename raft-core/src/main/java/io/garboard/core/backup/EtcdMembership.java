@@ -1,5 +1,11 @@
 package io.garboard.core.backup;
 
+import java.util.ArrayList;
+import io.garboard.core.membership.ClusterMemberJson;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.Map;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
 import io.garboard.core.cluster.ClusterMember;
@@ -14,39 +20,56 @@ import java.util.zip.CRC32C;
 
 /**
  * The members of a stopped etcd as its Raft state has them: those of the newest snapshot, and the changes in the WAL after it.
- * Before etcd 3.5.26 the database's own list can keep members that a restore or {@code --force-new-cluster} removed.
+ * Before etcd 3.5.26 the database's own list can keep members that a restore or {@code --force-new-cluster} removed, and
+ * list a promoted member as a learner.
  *
  * <pre>
  * member/snap/*.snap   1 CRC32C, 2 snapshot { 2 metadata { 1 members { 1 voters, 2 learners }, 2 index } }
- * membership change    2 type (0: add, 1: remove, 2: update, 3: add learner), 3 member id
+ * membership change    2 type (0: add, 1: remove, 2: update, 3: add learner), 3 member id, 4 the member as JSON
  * </pre>
  */
 final class EtcdMembership {
+
     private static final int REMOVE = 1;
     private static final int UPDATE = 2;
+    private static final int ADD_LEARNER = 3;
 
-    private final Set<Long> ids = new HashSet<>();
+    private final long appliedIndex;
+
+    /** Whether each of Raft's members is a learner. */
+    private final Map<Long, Boolean> learners = new TreeMap<>(Long::compareUnsigned);
+
+    /** The database's list, with the changes that it lacks. */
+    private final Map<Long, ClusterMember> described = new HashMap<>();
+
     private final TreeMap<Long, ByteString> changes = new TreeMap<>();
     private long snapshotIndex;
     private long firstIndex = Long.MAX_VALUE;
 
-    private EtcdMembership() {}
+    private EtcdMembership(long appliedIndex) {
+        this.appliedIndex = appliedIndex;
+    }
 
-    /** Those of {@code listed} that Raft knows; all of them if its state is incomplete. */
-    static List<ClusterMember> filter(Path directory, List<ClusterMember> listed) throws IOException {
-        EtcdMembership raft = new EtcdMembership();
+    /** @param listed by the database, which has the entries up to {@code appliedIndex}; they decide if Raft's state is incomplete */
+    static List<ClusterMember> read(Path directory, List<ClusterMember> listed, long appliedIndex) throws IOException {
+        EtcdMembership raft = new EtcdMembership(appliedIndex);
+        listed.forEach(member -> raft.described.put(member.id(), member));
         List<Path> snapshots = EtcdWal.files(directory.resolve("member").resolve("snap"), ".snap");
-        if (!snapshots.isEmpty() && !raft.readSnapshot(snapshots.get(snapshots.size() - 1))) {
-            return listed;
-        }
-        long commitIndex = new EtcdWal(directory).read(raft::add);
-        if (raft.firstIndex - 1 > raft.snapshotIndex) {
-            return listed;
+        boolean hasStart = snapshots.isEmpty() || raft.readSnapshot(snapshots.get(snapshots.size() - 1));
+        long commitIndex =
+                new EtcdWal(directory).read(hasStart ? raft.snapshotIndex : appliedIndex, raft::add);
+        if (!hasStart || (raft.firstIndex != Long.MAX_VALUE && raft.firstIndex - 1 > raft.snapshotIndex)) {
+            raft.learners.clear();
+            listed.forEach(member -> raft.learners.put(member.id(), member.learner()));
+            raft.snapshotIndex = appliedIndex;
         }
         for (var change : raft.changes.tailMap(raft.snapshotIndex, false).entrySet()) {
-            raft.apply(UnknownFieldSet.parseFrom(change.getValue()), change.getKey() <= commitIndex);
+            if (change.getKey() > Math.max(commitIndex, appliedIndex)) {
+                throw EtcdLog.cannotApply(change.getKey(), "it changes the members, and may not be committed");
+            }
+            raft.apply(change.getKey(), UnknownFieldSet.parseFrom(change.getValue()));
         }
-        return listed.stream().filter(member -> raft.ids.contains(member.id())).toList();
+        return raft.members();
     }
 
     private boolean readSnapshot(Path file) throws IOException {
@@ -58,10 +81,10 @@ final class EtcdMembership {
         }
         UnknownFieldSet metadata = EtcdWal.message(EtcdWal.message(envelope, 2), 2);
         UnknownFieldSet members = EtcdWal.message(metadata, 1);
-        ids.addAll(members.getField(1).getVarintList());
-        ids.addAll(members.getField(2).getVarintList());
+        members.getField(1).getVarintList().forEach(id -> learners.put(id, false));
+        members.getField(2).getVarintList().forEach(id -> learners.put(id, true));
         snapshotIndex = EtcdWal.number(metadata, 2);
-        return !ids.isEmpty();
+        return !learners.isEmpty();
     }
 
     private void add(EtcdWal.Entry entry) {
@@ -72,13 +95,47 @@ final class EtcdMembership {
         }
     }
 
-    /** In doubt a member stays: it may have data that this one lacks. */
-    private void apply(UnknownFieldSet change, boolean committed) {
+    private void apply(long index, UnknownFieldSet change) throws IOException {
         long type = EtcdWal.number(change, 2);
-        if (type == REMOVE && committed) {
-            ids.remove(EtcdWal.number(change, 3));
-        } else if (type != REMOVE && type != UPDATE) {
-            ids.add(EtcdWal.number(change, 3));
+        long id = EtcdWal.number(change, 3);
+        if (type == REMOVE) {
+            learners.remove(id);
+            described.remove(id);
+            return;
         }
+        ClusterMember known = described.get(id);
+        if (index > appliedIndex && (type == UPDATE) == (known != null)) {
+            ByteString json = ByteString.copyFromUtf8("[" + EtcdWal.bytes(change, 4).toStringUtf8() + "]");
+            for (ClusterMember member : ClusterMemberJson.decodeList(json.toByteArray())) {
+                if (isFree(id, member.peerUrls())) {
+                    described.put(id, known == null ? member : known.withPeerUrls(member.peerUrls()));
+                }
+            }
+        }
+        // etcd has rejected the addition of any other.
+        if (type != UPDATE && described.containsKey(id)) {
+            learners.put(id, type == ADD_LEARNER);
+        }
+    }
+
+    private boolean isFree(long id, List<String> urls) {
+        return !urls.isEmpty()
+                && described.values().stream()
+                        .filter(other -> other.id() != id && learners.containsKey(other.id()))
+                        .allMatch(other -> Collections.disjoint(other.peerUrls(), urls));
+    }
+
+    private List<ClusterMember> members() throws IOException {
+        List<ClusterMember> members = new ArrayList<>();
+        for (Map.Entry<Long, Boolean> each : learners.entrySet()) {
+            ClusterMember member = described.get(each.getKey());
+            if (member == null) {
+                throw new IOException("etcd's database does not list its member " + Long.toHexString(each.getKey())
+                        + ". Start etcd on it, and move the cluster with garboard migrate");
+            }
+            members.add(new ClusterMember(
+                    member.id(), member.name(), member.peerUrls(), member.clientUrls(), each.getValue()));
+        }
+        return members;
     }
 }

@@ -1,5 +1,12 @@
 package io.garboard.core.backup;
 
+import java.util.zip.CRC32C;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.garboard.core.raft.LogPosition;
+import java.util.regex.Matcher;
+import org.jspecify.annotations.Nullable;
+import java.util.regex.Pattern;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.UnknownFieldSet;
@@ -17,10 +24,11 @@ import java.util.stream.Stream;
  * Reads etcd's WAL. A record has 8 bytes of length (little-endian, the highest byte gives the padding) and a protobuf:
  *
  * <pre>
- * record       1 type (1: metadata, 2: entry, 3: hard state), 2 checksum, 3 data
+ * record       1 type (1: metadata, 2: entry, 3: hard state, 4: checksum, 5: snapshot), 2 CRC32C of all data so far, 3 data
  * metadata     1 member id, 2 cluster id
  * entry        1 type (1: membership change), 2 term, 3 index, 4 data
  * hard state   3 commit index
+ * snapshot     1 index, 2 term
  * </pre>
  *
  * Source: etcd's {@code server/storage/wal} and {@code raftpb}.
@@ -29,13 +37,30 @@ final class EtcdWal {
     private static final int METADATA = 1;
     private static final int ENTRY = 2;
     private static final int HARD_STATE = 3;
+    private static final int CHECKSUM = 4;
+    private static final int SNAPSHOT = 5;
+    private static final int SECTOR_BYTES = 512;
+    private static final int CASTAGNOLI = 0x82f63b78;
+    private static final Pattern FIRST_INDEX = Pattern.compile("\\p{XDigit}{16}-([0-7]\\p{XDigit}{15})\\.wal");
     private static final long LENGTH_MASK = (1L << 56) - 1;
 
-    record Entry(long index, boolean changesMembership, ByteString data) {}
+    record Entry(long type, long term, long index, ByteString data) {
+
+        boolean isRequest() {
+            return type == 0;
+        }
+
+        boolean changesMembership() {
+            return type == 1;
+        }
+    }
 
     @FunctionalInterface
     interface EntryConsumer {
         void accept(Entry entry) throws IOException;
+
+        /** The member has taken this snapshot, or received it in place of its log. */
+        default void snapshot(LogPosition position) {}
     }
 
     private final List<Path> segments;
@@ -79,22 +104,90 @@ final class EtcdWal {
         throw new IOException(newestSegment() + " is not an etcd WAL segment");
     }
 
-    /** Gives all entries in the order they were written, overwritten ones too, and returns the commit index. */
-    long read(EntryConsumer entries) throws IOException {
+    /**
+     * Gives the entries in the order they were written, overwritten ones too, and returns the commit index. Like etcd, it ignores a
+     * torn write at the end.
+     *
+     * @param fromIndex the segments that end before this entry are skipped
+     */
+    long read(long fromIndex, EntryConsumer entries) throws IOException {
+        int first = segments.size() - 1;
+        while (first > 0 && firstIndex(segments.get(first)) > fromIndex) {
+            first--;
+        }
         long commitIndex = 0;
-        for (Path segment : segments) {
+        CRC32C crc = new CRC32C();
+        for (Path segment : segments.subList(first, segments.size())) {
             ByteBuffer content = map(segment);
-            for (ByteBuffer next = nextRecord(content); next.hasRemaining(); next = nextRecord(content)) {
-                UnknownFieldSet record = UnknownFieldSet.parseFrom(CodedInputStream.newInstance(next));
-                if (number(record, 1) == ENTRY) {
+            while (content.remaining() >= Long.BYTES && content.getLong(content.position()) != 0) {
+                int start = content.position() + Long.BYTES;
+                ByteBuffer bytes = nextRecord(content);
+                UnknownFieldSet record = verified(bytes, crc);
+                if (record == null) {
+                    if (segment.equals(newestSegment()) && isTorn(content, start, bytes.hasRemaining())) {
+                        return commitIndex;
+                    }
+                    throw new IOException(segment + " is corrupt at byte " + start
+                            + ": replace this etcd member, or restore a snapshot");
+                }
+                long type = number(record, 1);
+                if (type == CHECKSUM) {
+                    crc = continuing((int) number(record, 2));
+                } else if (type == ENTRY) {
                     UnknownFieldSet entry = message(record, 3);
-                    entries.accept(new Entry(number(entry, 3), number(entry, 1) == 1, bytes(entry, 4)));
-                } else if (number(record, 1) == HARD_STATE) {
+                    entries.accept(new Entry(number(entry, 1), number(entry, 2), number(entry, 3), bytes(entry, 4)));
+                } else if (type == HARD_STATE) {
                     commitIndex = number(message(record, 3), 3);
+                } else if (type == SNAPSHOT) {
+                    UnknownFieldSet snapshot = message(record, 3);
+                    entries.snapshot(new LogPosition(number(snapshot, 1), number(snapshot, 2)));
                 }
             }
         }
         return commitIndex;
+    }
+
+    private static long firstIndex(Path segment) {
+        Matcher name = FIRST_INDEX.matcher(String.valueOf(segment.getFileName()));
+        return name.matches() ? Long.parseLong(name.group(1), 16) : Long.MAX_VALUE;
+    }
+
+    /** Null if it is cut off, malformed, or fails its checksum. */
+    private static @Nullable UnknownFieldSet verified(ByteBuffer bytes, CRC32C crc) throws IOException {
+        try {
+            UnknownFieldSet record = UnknownFieldSet.parseFrom(CodedInputStream.newInstance(bytes.duplicate()));
+            crc.update(bytes(record, 3).asReadOnlyByteBuffer());
+            long type = number(record, 1);
+            return type == CHECKSUM || (type != 0 && crc.getValue() == number(record, 2)) ? record : null;
+        } catch (InvalidProtocolBufferException e) {
+            return null;
+        }
+    }
+
+    /** Whether the file ends within the record that was just read, or one of its sectors was never written. */
+    private static boolean isTorn(ByteBuffer content, int start, boolean isWhole) {
+        boolean zero = true;
+        for (int at = start; isWhole && at < content.position(); at++) {
+            zero &= content.get(at) == 0;
+            if ((at + 1) % SECTOR_BYTES == 0 || at + 1 == content.position()) {
+                if (zero) {
+                    return true;
+                }
+                zero = true;
+            }
+        }
+        return !isWhole;
+    }
+
+    /** Java's CRC32C cannot be seeded, so it is fed the four bytes that lead to this value. */
+    static CRC32C continuing(int value) {
+        int state = ~value;
+        for (int bit = 0; bit < Integer.SIZE; bit++) {
+            state = state < 0 ? (state ^ CASTAGNOLI) << 1 | 1 : state << 1;
+        }
+        CRC32C crc = new CRC32C();
+        crc.update(ByteBuffer.allocate(Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN).putInt(~state).flip());
+        return crc;
     }
 
     /** A segment has 64 MB, which a small container's heap has not. */

@@ -61,7 +61,7 @@ final class EtcdWalTail {
     /** Whether an entry was committed is not certain from the WAL alone: it counts. */
     void add(EtcdWal.Entry entry) throws IOException {
         lastIndex = entry.index();
-        if (missing || entry.index() <= appliedIndex || entry.changesMembership()) {
+        if (missing || entry.index() <= appliedIndex || !entry.isRequest()) {
             return;
         }
         UnknownFieldSet request = UnknownFieldSet.parseFrom(entry.data());

@@ -62,8 +62,9 @@ public final class SavedState implements Closeable {
      * @param revision the last one
      * @param rows of all buckets, past revisions included
      * @param sizeBytes of the database
+     * @param valueBytes of all rows
      */
-    public record Summary(int hash, long revision, long rows, long sizeBytes) {}
+    public record Summary(int hash, long revision, long rows, long sizeBytes, long valueBytes) {}
 
     private final Path path;
     private final BoltFile database;
@@ -166,6 +167,7 @@ public final class SavedState implements Closeable {
     public Summary check() throws IOException {
         CRC32C crc = new CRC32C();
         long[] rows = new long[1];
+        long[] valueBytes = new long[1];
         long[] revision = new long[1];
         KeyValueRow fields = new KeyValueRow();
         if (!database.buckets().contains(Tables.KEY.name())) {
@@ -176,6 +178,7 @@ public final class SavedState implements Closeable {
             boolean isKey = bucket.equals(Tables.KEY.name());
             database.read(bucket, (key, value) -> {
                 rows[0]++;
+                valueBytes[0] += value.remaining();
                 crc.update(key);
                 crc.update(value.duplicate());
                 if (isKey) {
@@ -183,7 +186,7 @@ public final class SavedState implements Closeable {
                 }
             });
         }
-        return new Summary((int) crc.getValue(), revision[0], rows[0], database.sizeBytes());
+        return new Summary((int) crc.getValue(), revision[0], rows[0], database.sizeBytes(), valueBytes[0]);
     }
 
     /** Counts the keys that exist at the last revision. Not part of {@link #check}, since it holds them all in memory. */

@@ -1,5 +1,7 @@
 package io.garboard.core.backup;
 
+import io.garboard.core.raft.LogPosition;
+
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.garboard.bolt.BoltFile;
@@ -16,9 +18,17 @@ import java.util.List;
 
 /**
  * The data directory of an etcd that does not run any more. Its database, {@code member/snap/db}, has what was applied when it was
- * last written; what is behind that is in the WAL alone, and would be lost. An etcd that is stopped by a signal writes it first.
+ * last written; what is behind that is in the WAL alone. An etcd that is stopped by a signal writes it first.
  */
 public final class StoppedEtcd {
+
+    /**
+     * What an import needs besides the database.
+     *
+     * @param last the end of its log
+     * @param commands encoded; they bring the database up to there
+     */
+    public record Log(WalIdentity identity, List<ClusterMember> members, LogPosition last, List<byte[]> commands) {}
 
     private StoppedEtcd() {}
 
@@ -37,7 +47,7 @@ public final class StoppedEtcd {
         try (BoltFile file = BoltFile.open(database)) {
             long applied = applied(file);
             EtcdWalTail tail = new EtcdWalTail(applied);
-            var unused = new EtcdWal(directory).read(tail::add);
+            var unused = new EtcdWal(directory).read(applied, tail::add);
             if (!tail.isIn(file)) {
                 throw new IOException(
                         "the database in " + directory + " has entries up to " + applied + " of "
@@ -68,17 +78,22 @@ public final class StoppedEtcd {
         return segment;
     }
 
-    public static WalIdentity identity(Path directory) throws IOException {
-        return new EtcdWal(directory).identity();
+    /** The database as it is, which may lack the end of the {@link #log}. */
+    public static SavedState open(Path directory) throws IOException {
+        return new SavedState(directory, BoltFile.open(databaseIn(directory)));
     }
 
-    /** The members of its cluster. */
-    public static List<ClusterMember> members(Path directory) throws IOException {
-        try (SavedState state = SavedState.open(databaseIn(directory), true)) {
-            List<ClusterMember> listed = state.members();
-            return listed.size() > 1 ? EtcdMembership.filter(directory, listed) : listed;
+    /** @throws IOException if an entry cannot be applied */
+    public static Log log(Path directory) throws IOException {
+        try (SavedState state = open(directory)) {
+            EtcdLog log = EtcdLog.read(directory, state.appliedIndex());
+            List<byte[]> commands = log.commands();
+            List<ClusterMember> members = EtcdMembership.read(directory, state.members(), state.appliedIndex());
+            return new Log(new EtcdWal(directory).identity(), members, log.last(), commands);
         }
     }
+
+    
 
     private static long applied(BoltFile database) throws IOException {
         long[] index = new long[1];

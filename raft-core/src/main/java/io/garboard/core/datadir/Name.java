@@ -58,6 +58,7 @@ public enum Name {
     DIVERGED(WAL, "diverged-"),
     CLAIMED(WAL, "claimed-"),
     FOUNDED_ALONE(WAL, "founded-alone"),
+    IMPORTED_AT(WAL, "imported-at-"),
     OBSOLETE(WAL, "obsolete"),
     SUPERSEDED(WAL, "superseded"),
     FORMING(WAL, "forming"),

@@ -1,5 +1,9 @@
 package io.garboard.core.member;
 
+import io.garboard.core.peer.wire.ManagedStatus;
+
+import io.garboard.core.peer.wire.EtcdPosition;
+
 import io.garboard.core.member.bootstrap.SoleFounder;
 
 import com.google.protobuf.ByteString;
@@ -157,6 +161,16 @@ final class PeerRequestHandler implements PeerHandler {
     @Override
     public void joinRequested(List<String> peerUrls) {
         addresses.joinRequested(peerUrls);
+    }
+
+    @Override
+    public ManagedStatus.Builder importStatus() {
+        ManagedStatus.Builder status = ManagedStatus.newBuilder().setState(ManagedStatus.State.RUNNING);
+        for (ClusterMember member : cluster.members()) {
+            status.addMembersBuilder().setId(member.id()).setUnstarted(!history.isStarted(member.id()));
+        }
+        EtcdPosition imported = history.imported();
+        return imported == null ? status : status.setEtcdPosition(imported);
     }
 
     @Override

@@ -122,7 +122,8 @@ public final class ClusterMemberJson {
 
     private static List<String> readUrls(JsonParser json) throws IOException {
         List<String> urls = new ArrayList<>();
-        while (json.nextToken() == JsonToken.VALUE_STRING) {
+        // A promotion in etcd's log has null.
+        while (json.currentToken() != JsonToken.VALUE_NULL && json.nextToken() == JsonToken.VALUE_STRING) {
             urls.add(json.getText());
         }
         return urls;

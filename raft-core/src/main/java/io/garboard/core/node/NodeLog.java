@@ -199,13 +199,39 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
      * Makes the log of a member of a new cluster whose state comes from elsewhere, before it starts for the first time. The
      * state is at {@link #RESTORED}.
      *
+     * @param commands encoded; they complete the state
      * @param founding the payloads of the configuration entries that the cluster begins with
      */
     public static void create(
-            WalEnvironment environment, Path directory, WalIdentity identity, WalOptions options, List<byte[]> founding)
+            WalEnvironment environment,
+            Path directory,
+            WalIdentity identity,
+            WalOptions options,
+            List<byte[]> commands,
+            List<byte[]> founding)
             throws IOException {
         try (WriteAheadLog log = WriteAheadLog.create(environment, directory, identity, RESTORED, options)) {
+            // First, so that whoever knows the members and can be elected has them all.
+            for (byte[] command : commands) {
+                byte[] data = ProposalGroup.encodeCommand(command);
+                log.append(List.of(new Entry(log.lastIndex() + 1, RESTORED.term(), EntryType.NORMAL, data)), null, false);
+            }
             found(log, founding, RESTORED.term());
+        }
+    }
+
+    /** The same for a state that is complete. */
+    public static void create(
+            WalEnvironment environment, Path directory, WalIdentity identity, WalOptions options, List<byte[]> founding)
+            throws IOException {
+        create(environment, directory, identity, options, List.of(), founding);
+    }
+
+    /** Makes the log of a member that is going to join. It has a term, since a blank one would found a cluster. */
+    public static void createEmpty(WalEnvironment environment, Path directory, WalIdentity identity, WalOptions options)
+            throws IOException {
+        try (WriteAheadLog log = WriteAheadLog.create(environment, directory, identity, LogPosition.START, options)) {
+            log.append(List.of(), new HardState(1, 0, 0), true);
         }
     }
 

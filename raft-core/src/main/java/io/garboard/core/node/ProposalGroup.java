@@ -87,6 +87,18 @@ record ProposalGroup(EntryType type, Origin origin, long term, long tick, int by
         return data;
     }
 
+    /** The data of an entry with one command that nobody waits for. */
+    static byte[] encodeCommand(byte[] command) {
+        int bytes = CodedOutputStream.computeByteArraySizeNoTag(command);
+        byte[] data = begin(Origin.NOBODY, bytes);
+        try {
+            CodedOutputStream.newInstance(data, HEADER_BYTES, bytes).writeByteArrayNoTag(command);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return data;
+    }
+
     private static byte[] begin(Origin origin, int bytes) {
         byte[] data = new byte[HEADER_BYTES + bytes];
         ByteBuffer header = ByteBuffer.wrap(data);

@@ -1,5 +1,7 @@
 package io.garboard.core.peer;
 
+import io.garboard.core.peer.wire.ManagedStatus;
+
 import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.membership.HistoryOrigin;
 import io.garboard.core.peer.wire.PeerRequest;
@@ -92,6 +94,11 @@ public interface PeerHandler {
 
     /** A waiting member with a trusted certificate asks to be added at these peer URLs, which are sorted. */
     default void joinRequested(List<String> peerUrls) {}
+
+    /** For a member that waits on etcd's data. The network adds the ids. */
+    default ManagedStatus.Builder importStatus() {
+        return ManagedStatus.newBuilder();
+    }
 
     /** Where this member's history began. Members whose origins conflict exchange no messages. */
     default HistoryOrigin origin() {

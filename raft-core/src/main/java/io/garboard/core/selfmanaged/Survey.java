@@ -62,7 +62,9 @@ public record Survey(Map<List<String>, ManagedStatus> answers, Map<List<String>,
     public static ManagedMember describe(ClusterMember member) {
         return ManagedMember.newBuilder()
                 .setId(member.id())
-                .addAllPeerUrls(member.peerUrls())
+                .setName(member.name())
+.addAllPeerUrls(member.peerUrls())
+.setLearner(member.learner())
                 .setUnstarted(!member.isStarted())
                 .build();
     }

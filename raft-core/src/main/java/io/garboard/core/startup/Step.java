@@ -13,7 +13,7 @@ public sealed interface Step {
     /** Completes or undoes what a crash has interrupted. */
     record Finish(Swap.Interrupted operation) implements Step {}
 
-    /** Imports etcd's data. */
+    /** Imports etcd's data. In a cluster, {@link ImportPolicy} decides whose. */
     record Import() implements Step {}
 
     record Convert(String from, String to) implements Step {}

@@ -31,7 +31,7 @@ final class TableDigests {
 
     private static final int SUMS_BYTES = (BYTES + 1) * Long.BYTES;
     /** No engine stores a row's key and bookkeeping in less. */
-    private static final int ROW_OVERHEAD_BYTES = 8;
+    static final int ROW_OVERHEAD_BYTES = 8;
 
     private final long[] sums;
 

@@ -62,6 +62,11 @@ public final class VerifiedStorage extends ForwardingStorage {
                 : engine.size().inUseBytes();
     }
 
+    /** What {@link #rowBytes(StateMachineStorage)} will be for these rows. */
+    public static long rowBytes(long rows, long valueBytes) {
+        return rows * TableDigests.ROW_OVERHEAD_BYTES + valueBytes;
+    }
+
     /** The rows with a bad checksum. */
     public List<DamagedRow> damagedRows() throws StorageException {
         return engine.damagedRows();

@@ -1,5 +1,10 @@
 package io.garboard.core.backup;
 
+import java.util.ArrayList;
+import java.util.Arrays;
+import io.garboard.core.command.Command;
+import io.garboard.core.raft.LogPosition;
+
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -43,8 +48,11 @@ class StoppedEtcdTest {
     private static final ByteString A = ByteString.copyFromUtf8("a");
     private static final int ADD = 0;
     private static final int REMOVE = 1;
+    private static final int ADD_LEARNER = 3;
 
     private final ByteArrayOutputStream wal = new ByteArrayOutputStream();
+    private final CRC32C crc = new CRC32C();
+    private long term = 1;
 
     @TempDir
     Path directory;
@@ -109,7 +117,8 @@ class StoppedEtcdTest {
     }
 
     private void append(int type, ByteString data) throws IOException {
-        ByteString record = proto(1, type, 3, data);
+        crc.update(data.toByteArray());
+        ByteString record = proto(1, type, 2, crc.getValue(), 3, data);
         wal.write(ByteBuffer.allocate(8)
                 .order(ByteOrder.LITTLE_ENDIAN)
                 .putLong(record.size())
@@ -119,11 +128,16 @@ class StoppedEtcdTest {
     }
 
     private void entry(long index, ByteString request) throws IOException {
-        append(2, proto(1, 0, 3, index, 4, request));
+        append(2, proto(1, 0, 2, term, 3, index, 4, request));
     }
 
     private void change(long index, int type, long memberId) throws IOException {
-        append(2, proto(1, 1, 3, index, 4, proto(2, type, 3, memberId)));
+        change(index, type, memberId, "null");
+    }
+
+    private void change(long index, int type, long memberId, String urls) throws IOException {
+        ByteString json = ByteString.copyFromUtf8("{\"id\":" + memberId + ",\"peerURLs\":" + urls + ",\"name\":\"m\"}");
+        append(2, proto(1, 1, 2, term, 3, index, 4, proto(2, type, 3, memberId, 4, json)));
     }
 
     private void commit(long index) throws IOException {
@@ -196,35 +210,138 @@ class StoppedEtcdTest {
     }
 
     private List<Long> members() throws IOException {
-        return StoppedEtcd.members(directory).stream().map(ClusterMember::id).toList();
+        return log().members().stream().map(ClusterMember::id).toList();
+    }
+
+    private StoppedEtcd.Log log() throws IOException {
+        return StoppedEtcd.log(directory);
+    }
+
+    private void begin() throws IOException {
+        append(1, proto(1, 1, 2, 9));
+        change(1, ADD, 1);
+        change(2, ADD, 2);
+        entry(10, put("old"));
+        commit(10);
+    }
+
+    private static ByteString put(String key) {
+        return proto(4, PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)));
+    }
+
+    private List<String> laterPuts() throws IOException {
+        List<String> keys = new ArrayList<>();
+        for (byte[] command : log().commands()) {
+            keys.add(Command.parseFrom(command).getPut().getKey().toStringUtf8());
+        }
+        return keys;
     }
 
     @Test
     void aMemberIsGoneOnceItsRemovalIsCommitted() throws IOException {
-        change(1, ADD, 1);
-        change(2, ADD, 2);
-        change(3, REMOVE, 2);
-        commit(2);
-        assertThat(members()).containsExactly(1L, 2L);
-        entry(3, ByteString.EMPTY);
-        commit(3);
+        begin();
+        change(11, REMOVE, 2);
+        assertThatThrownBy(this::members).hasMessageContainingAll("entry 11", "may not be committed");
+
+        entry(11, ByteString.EMPTY);
+        commit(11);
         assertThat(members()).as("overwritten").containsExactly(1L, 2L);
-        change(4, REMOVE, 2);
-        commit(4);
+
+        change(12, REMOVE, 2);
+        commit(12);
         assertThat(members()).containsExactly(1L);
     }
 
     @Test
+    void membersThatOnlyTheWalHasCountUnlessEtcdHasRejectedThem() throws IOException {
+        begin();
+        change(11, ADD_LEARNER, 3, "[\"http://m:3\"]");
+        change(12, ADD, 4, "[\"http://m:3\"]");
+        commit(12);
+        assertThat(log().members()).map(ClusterMember::learner).containsExactly(false, false, true);
+        change(13, ADD, 3);
+        commit(13);
+        assertThat(log().members().get(2)).isEqualTo(new ClusterMember(3, "m", List.of("http://m:3"), List.of(), false));
+    }
+
+    @Test
+    void theTailHasNoOverwrittenEntryAndEndsTheLog() throws IOException {
+        begin();
+        entry(11, put("kept"));
+        entry(12, put("overwritten"));
+        entry(13, put("truncated"));
+        term = 2;
+        entry(12, put("uncommitted"));
+        assertThat(laterPuts()).containsExactly("kept", "uncommitted");
+        assertThat(log().last()).isEqualTo(new LogPosition(12, 2));
+    }
+
+    @Test
+    void aReceivedSnapshotReplacesTheLog() throws IOException {
+        begin();
+        entry(11, put("of a deposed leader"));
+        append(5, proto(1, 10, 2, 3));
+        assertThat(laterPuts()).isEmpty();
+        assertThat(log().last()).isEqualTo(new LogPosition(10, 3));
+        append(5, proto(1, 50, 2, 3));
+        assertThatThrownBy(this::log).hasMessageContainingAll("entry 11", "snapshot transfer");
+    }
+
+    static Stream<ByteString> unknownRequests() {
+        return Stream.of(proto(9900, proto(1, A)), proto(1100, proto(1, A, 2, A)), proto(1103, proto(1, A, 2, A)));
+    }
+
+    @ParameterizedTest
+    @MethodSource("unknownRequests")
+    void anEntryThatCannotBeAppliedStopsTheImport(ByteString request) throws IOException {
+        begin();
+        entry(11, request);
+        assertThatThrownBy(this::log).hasMessageContainingAll("entry 11", "The data is unchanged");
+    }
+
+    @Test
+    void aTornWriteEndsTheLogButACorruptRecordIsAnError() throws IOException {
+        begin();
+        entry(11, put("whole"));
+        int start = wal.size();
+        entry(12, put("x".repeat(2_000)));
+        Path segment = directory.resolve("member/wal/0.wal");
+        for (int length = start; length < wal.size() - 512; length += 37) {
+            Files.write(segment, Arrays.copyOf(wal.toByteArray(), length));
+            assertThat(laterPuts()).as("cut at %d", length).containsExactly("whole");
+        }
+        byte[] bytes = wal.toByteArray();
+        bytes[start + 100] ^= 1;
+        Files.write(segment, bytes);
+        assertThatThrownBy(this::log).hasMessageContaining("is corrupt");
+        Arrays.fill(bytes, 1024, 1536, (byte) 0);
+        Files.write(segment, bytes);
+        assertThat(laterPuts()).containsExactly("whole");
+    }
+
+    @Test
+    void theChecksumContinuesAcrossSegments() throws IOException {
+        begin();
+        wal.reset();
+        Files.move(directory.resolve("member/wal/0.wal"), directory.resolve("purged"));
+        append(4, ByteString.EMPTY);
+        append(1, proto(1, 1, 2, 9));
+        entry(11, put("later"));
+        assertThat(laterPuts()).containsExactly("later");
+    }
+
+    @Test
     void aWalWithoutItsBeginningNeedsASnapshot() throws IOException {
+        append(1, proto(1, 1, 2, 9));
         entry(9, ByteString.EMPTY);
         assertThat(members()).containsExactly(1L, 2L);
         ByteString snapshot = proto(2, proto(1, proto(1, 1), 2, 8));
-        CRC32C crc = new CRC32C();
-        crc.update(snapshot.toByteArray());
+        CRC32C sum = new CRC32C();
+        sum.update(snapshot.toByteArray());
         Path file = directory.resolve("member/snap/8.snap");
-        Files.write(file, proto(1, crc.getValue() ^ 1, 2, snapshot).toByteArray());
+        Files.write(file, proto(1, sum.getValue() ^ 1, 2, snapshot).toByteArray());
         assertThat(members()).as("corrupt").containsExactly(1L, 2L);
-        Files.write(file, proto(1, crc.getValue(), 2, snapshot).toByteArray());
+        Files.write(file, proto(1, sum.getValue(), 2, snapshot).toByteArray());
         assertThat(members()).containsExactly(1L);
         change(10, ADD, 2);
         assertThat(members()).containsExactly(1L, 2L);

@@ -207,7 +207,7 @@ final class InspectCommand implements Callable<Integer> {
             return "completes or undoes the interrupted operation (" + label(finish.operation())
                     + "), and decides again";
         } else if (step instanceof Step.Import) {
-            return "imports etcd's data, and keeps etcd's files";
+            return "imports etcd's data once all its voters run Garboard, and keeps etcd's files";
         } else if (step instanceof Step.Convert convert) {
             return "converts the backend from " + convert.from() + " to " + convert.to();
         } else if (step instanceof Step.Quarantine) {

@@ -161,7 +161,7 @@ public final class Restoration {
             Engines engines = ConfiguredBackends.of(config, BackendCatalog.load(config.pluginDir()))
                     .engines(config.backend());
             Bootstrap.Result founded = new ClusterBootstrap(config).founding();
-            long revision = fill(engines, made, filling);
+            long revision = fill(engines, made, 0, filling);
             LogBootstrap.create(
                     made.wal(), founded.identity(), founded.settings().founders());
             new Swap(made.dir()).commitMember();
@@ -171,13 +171,14 @@ public final class Restoration {
         }
     }
 
-    static long fill(Engines engines, StagedMember made, Filling filling) throws IOException {
+    /** @param salt see {@link LogBootstrap#begin(StateMachineStorage, long)} */
+    static long fill(Engines engines, StagedMember made, long salt, Filling filling) throws IOException {
         try (DataDirectory.Work work = made.work()) {
             StateMachineStorage engine = engines.open(made.storage());
             try {
                 long revision = filling.run(engine, work.directory());
                 WalBinding.create(engine, new MarkerFiles(new FileDisk(), made.wal()), new SecureRandom());
-                LogBootstrap.begin(engine);
+                LogBootstrap.begin(engine, salt);
                 return revision;
             } finally {
                 engine.close();

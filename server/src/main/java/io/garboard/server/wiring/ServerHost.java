@@ -1,5 +1,7 @@
 package io.garboard.server.wiring;
 
+import java.util.function.Supplier;
+
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.Engines;
 import io.garboard.core.startup.EngineConversion;
@@ -107,12 +109,12 @@ final class ServerHost implements Startup.Host {
     public void importEtcd() throws IOException {
         EtcdImport etcd = new EtcdImport(config, dir);
         etcd.check();
-        change("importing etcd's data", () -> etcd.run(engines(config.backend())));
+        change(etcd::activity, () -> etcd.run(engines(config.backend())));
     }
 
     @Override
     public void convert(DataDir converted, String from, String to) throws IOException {
-        change("converting the backend", () -> {
+        change(() -> "converting the backend", () -> {
             LOG.info("converting the backend from {} to {}", from, to);
             long began = System.nanoTime();
             try {
@@ -136,17 +138,17 @@ final class ServerHost implements Startup.Host {
 
     /** Checks the configuration first, and keeps the kubelet and systemd waiting meanwhile. */
     @SuppressWarnings("try") // the resources are only held
-    private void change(String activity, Change change) throws IOException {
+    private void change(Supplier<String> activity, Change change) throws IOException {
         try {
             warmUp.await();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new InterruptedIOException("interrupted before " + activity);
+            throw new InterruptedIOException("interrupted before " + activity.get());
         }
         try (StartTimeoutExtension systemd = new StartTimeoutExtension(System.getenv("NOTIFY_SOCKET"))) {
             Preflight.check(config);
-            try (StartupProbes probes = new StartupProbes(config.proxy().api(), activity)) {
-                health.activity(() -> activity);
+            try (StartupProbes probes = new StartupProbes(config.proxy().api(), activity, null)) {
+                health.activity(activity);
                 change.run();
             } finally {
                 health.activity(() -> "");

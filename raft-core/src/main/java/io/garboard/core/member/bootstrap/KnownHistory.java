@@ -1,5 +1,9 @@
 package io.garboard.core.member.bootstrap;
 
+import org.jspecify.annotations.Nullable;
+
+import io.garboard.core.peer.wire.EtcdPosition;
+
 import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.datadir.Name;
 import io.garboard.core.membership.ClusterMembership;
@@ -23,13 +27,15 @@ public final class KnownHistory {
     private final MarkerFiles markers;
     private final ClusterMembership cluster;
     private final Set<String> started = ConcurrentHashMap.newKeySet();
+    private final @Nullable EtcdPosition imported;
     private volatile HistoryOrigin origin = HistoryOrigin.UNKNOWN;
 
     /** @throws IOException if the engine and the WAL belong to different histories */
     public KnownHistory(MarkerFiles markers, ClusterMembership cluster) throws IOException {
         this.markers = markers;
         this.cluster = cluster;
-        started.addAll(markers.suffixes(STARTED));
+        imported = ImportMarker.read(markers);
+started.addAll(markers.suffixes(STARTED));
         origin = markers.suffixes(ORIGIN).stream()
                 .map(HistoryOrigin::parse)
                 .reduce(HistoryOrigin.UNKNOWN, HistoryOrigin::or);
@@ -42,6 +48,7 @@ public final class KnownHistory {
     static void clear(MarkerFiles markers) throws IOException {
         markers.removeAll(STARTED);
         markers.removeAll(ORIGIN);
+        markers.removeAll(Name.IMPORTED_AT.text());
     }
 
     /** Records what has been applied since the last call; durable when it returns. */
@@ -62,6 +69,11 @@ public final class KnownHistory {
 
     public HistoryOrigin origin() {
         return origin.or(cluster.origin());
+    }
+
+    /** Null unless this member has taken part in an import. */
+    public @Nullable EtcdPosition imported() {
+        return imported;
     }
 
     public boolean isStarted(long memberId) {

@@ -43,7 +43,8 @@ public final class LogBootstrap {
     public static List<byte[]> founding(List<ClusterMember> founders) {
         return founders.stream()
                 .map(founder -> MembershipChange.newBuilder()
-                        .setKind(MembershipChange.Kind.ADD_VOTER)
+                        .setKind(founder.learner() ? MembershipChange.Kind.ADD_LEARNER : MembershipChange.Kind.ADD_VOTER)
+.setMaxLearners(founder.learner() ? founders.size() : 0)
                         .setMemberId(founder.id())
                         .addAllPeerUrls(founder.peerUrls())
                         .build()
@@ -58,13 +59,24 @@ public final class LogBootstrap {
      * @param founders must be the same on every member
      */
     public static void create(Path directory, WalIdentity identity, List<ClusterMember> founders) throws IOException {
-        MemberEnvironment environment = MemberEnvironment.system();
+        create(directory, identity, founders, List.of());
+    }
+
+    /** The same for an imported member, whose state these encoded commands complete. */
+    public static void create(Path directory, WalIdentity identity, List<ClusterMember> founders, List<byte[]> commands)
+            throws IOException {
         NodeLog.create(
-                new WalEnvironment(environment.disk(), environment.random()),
-                directory,
-                identity,
-                WalOptions.DEFAULT.withSmallSegments(),
-                founding(founders));
+                system(), directory, identity, WalOptions.DEFAULT.withSmallSegments(), commands, founding(founders));
+    }
+
+    /** Creates the WAL of a member that gets everything from its leader. */
+    public static void createEmpty(Path directory, WalIdentity identity) throws IOException {
+        NodeLog.createEmpty(system(), directory, identity, WalOptions.DEFAULT.withSmallSegments());
+    }
+
+    private static WalEnvironment system() {
+        MemberEnvironment environment = MemberEnvironment.system();
+        return new WalEnvironment(environment.disk(), environment.random());
     }
 
     /** The last index in a stopped member's WAL, or the last that it acknowledged and has lost. */
@@ -89,9 +101,14 @@ public final class LogBootstrap {
      * starts.
      */
     public static void begin(StateMachineStorage engine) throws StorageException {
+        begin(engine, 0);
+    }
+
+    /** @param salt tells apart histories that begin with the same rows, but with other entries */
+    public static void begin(StateMachineStorage engine, long salt) throws StorageException {
         WriteBatch batch = new WriteBatch();
         try (ReadView view = engine.openReadView()) {
-            ClusterMembership.putOrigin(batch, RestoreDigest.of(view));
+            ClusterMembership.putOrigin(batch, RestoreDigest.of(view) ^ (salt << 1));
         }
         new AppliedPosition(NodeLog.RESTORED.index(), NodeLog.RESTORED.term()).putTo(batch);
         engine.commit(batch);

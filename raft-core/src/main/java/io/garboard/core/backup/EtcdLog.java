@@ -1,0 +1,99 @@
+package io.garboard.core.backup;
+
+import java.util.ArrayList;
+import io.garboard.core.command.Command;
+import io.garboard.core.task.HeapShare;
+import java.io.IOException;
+import java.util.List;
+import io.garboard.core.raft.LogPosition;
+import org.jspecify.annotations.Nullable;
+import java.nio.file.Path;
+
+/**
+ * The end of a stopped etcd's log: what its database lacks. Entries that are not known to be committed count too, as they would for
+ * a new leader.
+ */
+final class EtcdLog implements EtcdWal.EntryConsumer {
+
+    private static final long TAIL_BYTES_MAX = HeapShare.of(128L << 20);
+
+    private final long appliedIndex;
+    private final List<EtcdWal.Entry> tail = new ArrayList<>();
+    private LogPosition last = LogPosition.START;
+    private long tailBytes;
+
+    private EtcdLog(long appliedIndex) {
+        this.appliedIndex = appliedIndex;
+    }
+
+    static EtcdLog read(Path directory, long appliedIndex) throws IOException {
+        EtcdLog log = new EtcdLog(appliedIndex);
+        var unused = new EtcdWal(directory).read(appliedIndex, log);
+        return log;
+    }
+
+    @Override
+    public void accept(EtcdWal.Entry entry) throws IOException {
+        while (!tail.isEmpty() && tail.get(tail.size() - 1).index() >= entry.index()) {
+            tailBytes -= bytes(tail.remove(tail.size() - 1));
+        }
+        last = new LogPosition(entry.index(), entry.term());
+        if (entry.index() > appliedIndex) {
+            tail.add(entry);
+            tailBytes += bytes(entry);
+        }
+        if (tailBytes > TAIL_BYTES_MAX) {
+            throw cannotApply(entry.index(), "the database lacks more than " + (TAIL_BYTES_MAX >> 20) + " MiB before it");
+        }
+    }
+
+    /** With the objects that hold it. */
+    private static long bytes(EtcdWal.Entry entry) {
+        return entry.data().size() + 100L;
+    }
+
+    @Override
+    public void snapshot(LogPosition position) {
+        if (last.isBefore(position)) {
+            last = position;
+            tail.clear();
+            tailBytes = 0;
+        }
+    }
+
+    LogPosition last() {
+        return last;
+    }
+
+    /** The encoded commands that bring the database up to {@link #last}. {@link EtcdMembership} has the changes of members. */
+    List<byte[]> commands() throws IOException {
+        if (appliedIndex + tail.size() < last.index()) {
+            throw cannotApply(appliedIndex + 1, "the WAL lacks it or a later one, as after an interrupted snapshot transfer");
+        }
+        List<byte[]> commands = new ArrayList<>();
+        for (EtcdWal.Entry entry : tail) {
+            if (entry.isRequest()) {
+                Command command = translate(entry);
+                if (command != null) {
+                    commands.add(command.toByteArray());
+                }
+            } else if (!entry.changesMembership()) {
+                throw cannotApply(entry.index(), "it has the unknown type " + entry.type());
+            }
+        }
+        return commands;
+    }
+
+    private static @Nullable Command translate(EtcdWal.Entry entry) throws IOException {
+        try {
+            return EtcdRequests.translate(entry.data());
+        } catch (IOException e) {
+            throw cannotApply(entry.index(), String.valueOf(e.getMessage()));
+        }
+    }
+
+    static IOException cannotApply(long index, String why) {
+        return new IOException("entry " + index + " of etcd's log is not in its database, and cannot be applied: " + why
+                + ". The data is unchanged: start etcd on it, put any key, and stop it with SIGTERM");
+    }
+}

@@ -1,0 +1,127 @@
+package io.garboard.core.backup;
+
+import io.garboard.etcd.rpc.AlarmRequest;
+import io.garboard.core.command.AuthChange;
+import io.garboard.etcd.rpc.AuthDisableRequest;
+import io.garboard.etcd.rpc.AuthEnableRequest;
+import io.garboard.etcd.rpc.AuthRoleAddRequest;
+import io.garboard.etcd.rpc.AuthRoleDeleteRequest;
+import io.garboard.etcd.rpc.AuthRoleGrantPermissionRequest;
+import io.garboard.etcd.rpc.AuthRoleRevokePermissionRequest;
+import io.garboard.etcd.rpc.AuthUserAddRequest;
+import io.garboard.etcd.rpc.AuthUserChangePasswordRequest;
+import io.garboard.etcd.rpc.AuthUserDeleteRequest;
+import io.garboard.etcd.rpc.AuthUserGrantRoleRequest;
+import io.garboard.etcd.rpc.AuthUserRevokeRoleRequest;
+import java.util.Base64;
+import com.google.protobuf.ByteString;
+import io.garboard.core.command.Command;
+import io.garboard.etcd.rpc.CompactionRequest;
+import io.garboard.etcd.rpc.DeleteRangeRequest;
+import java.io.IOException;
+import io.garboard.etcd.rpc.LeaseCheckpointRequest;
+import io.garboard.etcd.rpc.LeaseGrantRequest;
+import io.garboard.etcd.rpc.LeaseRevokeRequest;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import io.garboard.etcd.rpc.PutRequest;
+import java.util.Set;
+import io.garboard.etcd.rpc.TxnRequest;
+import com.google.protobuf.UnknownFieldSet;
+
+/**
+ * Translates the requests in etcd's log into commands that do the same.
+ *
+ * <p>Source: the field numbers of {@code InternalRaftRequest} in etcd's {@code raft_internal.proto}.
+ */
+final class EtcdRequests {
+
+    private static final int HEADER = 100;
+
+    /** Also the method of a bare v2 request, with which etcd 3.4 and 3.5 announce each start. */
+    private static final int V2 = 2;
+
+    /** The id and the header; reads and logins; versions and attributes, which the new cluster has anew. */
+    private static final Set<Integer> WITHOUT_EFFECT =
+            Set.of(1, HEADER, 3, 1012, 1013, 1102, 1106, 1107, 1202, 1300, 1301, 1302);
+
+    private EtcdRequests() {}
+
+    /**
+     * Null if it changes nothing that is imported.
+     *
+     * @throws IOException if no command does the same
+     */
+    static @Nullable Command translate(ByteString entry) throws IOException {
+        UnknownFieldSet request = UnknownFieldSet.parseFrom(entry);
+        List<Integer> fields = request.asMap().keySet().stream()
+                .filter(field -> !WITHOUT_EFFECT.contains(field))
+                .toList();
+        if (fields.isEmpty() || request.hasField(V2)) {
+            return null;
+        } else if (fields.size() > 1) {
+            throw new IOException("it has the fields " + fields);
+        }
+        int field = fields.get(0);
+        ByteString body = EtcdWal.bytes(request, field);
+        UnknownFieldSet header = EtcdWal.message(request, HEADER);
+        Command.Builder command = Command.newBuilder()
+                .setUser(EtcdWal.bytes(header, 2).toStringUtf8())
+                .setAuthRevision(EtcdWal.number(header, 3));
+        switch (field) {
+            case 4 -> command.setPut(PutRequest.parseFrom(body));
+            case 5 -> command.setDeleteRange(DeleteRangeRequest.parseFrom(body));
+            case 6 -> command.setTxn(TxnRequest.parseFrom(body));
+            case 7 -> command.setCompaction(CompactionRequest.parseFrom(body));
+            case 8 -> command.setLeaseGrant(LeaseGrantRequest.parseFrom(body));
+            case 9 -> command.setLeaseRevoke(LeaseRevokeRequest.parseFrom(body));
+            case 10 -> command.setAlarm(AlarmRequest.parseFrom(body));
+            case 11 -> command.setLeaseCheckpoint(LeaseCheckpointRequest.parseFrom(body));
+            default -> command.setAuthChange(authChange(field, body));
+        }
+        // A list of the alarms goes through etcd's log.
+        return command.hasAlarm() && command.getAlarm().getAction() == AlarmRequest.AlarmAction.GET
+                ? null
+                : command.build();
+    }
+
+    private static AuthChange authChange(int field, ByteString body) throws IOException {
+        AuthChange.Builder change = AuthChange.newBuilder();
+        switch (field) {
+            case 1000 -> change.setEnable(AuthEnableRequest.parseFrom(body));
+            case 1011 -> change.setDisable(AuthDisableRequest.parseFrom(body));
+            case 1100 -> {
+                AuthUserAddRequest user = AuthUserAddRequest.parseFrom(body);
+                if (!user.getOptions().getNoPassword()) {
+                    checkHash(user.getHashedPassword());
+                }
+                change.setAddUser(user.toBuilder().clearPassword());
+            }
+            case 1101 -> change.setDeleteUser(AuthUserDeleteRequest.parseFrom(body));
+            case 1103 -> {
+                AuthUserChangePasswordRequest user = AuthUserChangePasswordRequest.parseFrom(body);
+                checkHash(user.getHashedPassword());
+                change.setChangePassword(user.toBuilder().clearPassword());
+            }
+            case 1104 -> change.setGrantRole(AuthUserGrantRoleRequest.parseFrom(body));
+            case 1105 -> change.setRevokeRole(AuthUserRevokeRoleRequest.parseFrom(body));
+            case 1200 -> change.setAddRole(AuthRoleAddRequest.parseFrom(body));
+            case 1201 -> change.setDeleteRole(AuthRoleDeleteRequest.parseFrom(body));
+            case 1203 -> change.setGrantPermission(AuthRoleGrantPermissionRequest.parseFrom(body));
+            case 1204 -> change.setRevokePermission(AuthRoleRevokePermissionRequest.parseFrom(body));
+            default -> throw new IOException("its request has the unknown field " + field);
+        }
+        return change.build();
+    }
+
+    /** etcd 3.4 logs passwords in clear, which Garboard's WAL must not hold. */
+    private static void checkHash(String base64) throws IOException {
+        try {
+            if (Base64.getDecoder().decode(base64).length == 0) {
+                throw new IOException("it sets a password without its hash");
+            }
+        } catch (IllegalArgumentException e) {
+            throw new IOException("its password hash is malformed", e);
+        }
+    }
+}
