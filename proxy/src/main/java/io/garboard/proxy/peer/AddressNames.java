@@ -1,5 +1,8 @@
 package io.garboard.proxy.peer;
 
+import java.util.function.BooleanSupplier;
+import java.util.concurrent.CompletableFuture;
+
 import io.netty.resolver.HostsFileEntriesProvider;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -36,17 +39,38 @@ final class AddressNames {
                 .filter(entry -> entry.getValue().contains(address))
                 .map(Map.Entry::getKey)
                 .toList();
-        if (matches(listed, patterns) || patterns.stream().anyMatch(name -> resolvesTo(name, address))) {
+        if (matches(listed, patterns)) {
             return true;
         }
+        List<BooleanSupplier> lookups = new ArrayList<>();
+        patterns.forEach(name -> lookups.add(() -> resolvesTo(name, address)));
         // As in Go, an entry in the hosts file hides what DNS says.
-        return listed.isEmpty()
-                && (matches(systemName(address), patterns) || matches(confirmedNames(address), patterns));
+        if (listed.isEmpty()) {
+            lookups.add(() -> matches(systemName(address), patterns));
+            lookups.add(() -> !confirmedNames(address, patterns).isEmpty());
+        }
+        return anyOf(lookups);
+    }
+
+    /** Runs all at once, since a lookup that gets no answer takes longer than a handshake may. */
+    static boolean anyOf(List<BooleanSupplier> lookups) {
+        CompletableFuture<Boolean> found = new CompletableFuture<>();
+        CompletableFuture<?>[] running = lookups.stream()
+                .map(lookup -> CompletableFuture.runAsync(
+                        () -> {
+                            if (lookup.getAsBoolean()) {
+                                found.complete(true);
+                            }
+                        },
+                        PeerEndpoint.LOOKUPS))
+                .toArray(CompletableFuture<?>[]::new);
+        var unused = CompletableFuture.allOf(running).whenComplete((all, failure) -> found.complete(false));
+        return found.join();
     }
 
     /** Whoever owns an address chooses its PTR records, so a name counts only if it leads back. */
-    private static List<String> confirmedNames(InetAddress address) {
-        return ptrRecords(address).stream()
+    private static List<String> confirmedNames(InetAddress address, List<String> patterns) {
+ return ptrRecords(address).stream().filter(name -> matches(List.of(name), patterns))
                 .filter(name -> resolvesTo(name, address))
                 .toList();
     }

@@ -1,5 +1,7 @@
 package io.garboard.proxy.peer;
 
+import java.security.SecureRandom;
+
 import io.garboard.config.ListenUrl;
 import io.garboard.core.peer.PeerAddress;
 import io.garboard.core.peer.PeerCallback;
@@ -43,6 +45,7 @@ public final class HttpPeerNetwork implements PeerNetwork {
     private final PeerConfig config;
     private final @Nullable PeerTls tls;
     private final Supplier<@Nullable ManagedStatus> status;
+    private final List<String> advertisedUrls;
     private final PeerMetrics metrics;
     private final PeerClients clients;
     private final ExecutorService blocking;
@@ -57,12 +60,19 @@ public final class HttpPeerNetwork implements PeerNetwork {
      * @throws IOException if a TLS file cannot be read or used; the message names it
      */
     public HttpPeerNetwork(PeerConfig config, MeterRegistry meters) throws IOException {
-        this(config, meters, () -> null);
+        this(config, meters, () -> null, List.of());
     }
 
-    /** The same for a self-managed member, whose status is null until it may be told. */
-    public HttpPeerNetwork(PeerConfig config, MeterRegistry meters, Supplier<@Nullable ManagedStatus> status)
+    /**
+     * The same for a server.
+     *
+     * @param status of a self-managed member; null until it may be told
+     * @param advertisedUrls announced to the others if the member list has other ones
+     */
+    public HttpPeerNetwork(
+            PeerConfig config, MeterRegistry meters, Supplier<@Nullable ManagedStatus> status, List<String> advertisedUrls)
             throws IOException {
+        this.advertisedUrls = advertisedUrls.stream().sorted().toList();
         this.status = status;
         this.config = config;
         this.tls = config.tls() == null ? null : new PeerTls(config.tls());
@@ -94,9 +104,9 @@ public final class HttpPeerNetwork implements PeerNetwork {
             throw new IllegalStateException("a network is started once");
         }
         PeerContext context =
-                new PeerContext(config, handler, metrics, clients, clients.loop(), blocking, new SplittableRandom());
+                new PeerContext(config, Long.toHexString(new SecureRandom().nextLong()), advertisedUrls, handler, metrics, clients, clients.loop(), blocking, new SplittableRandom());
         PeerLinks links = new PeerLinks(context);
-        PeerServices services = new PeerServices(context, status);
+        PeerServices services = new PeerServices(context, links, status);
         PeerListeners opened = new PeerListeners(config, tls, blocking, services::install);
         listeners = opened;
         running = new Running(

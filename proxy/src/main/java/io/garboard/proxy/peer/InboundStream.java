@@ -36,6 +36,7 @@ final class InboundStream implements Subscriber<HttpObject>, FrameReader.Sink {
 
     private final long from;
     private final StreamKind kind;
+    private final String process;
     private final PeerHandler handler;
     private final PeerMetrics.ForMember metrics;
     private final FrameReader frames;
@@ -57,6 +58,7 @@ final class InboundStream implements Subscriber<HttpObject>, FrameReader.Sink {
             Consumer<InboundStream> onEnd) {
         this.from = from;
         this.kind = kind;
+        this.process = context.process();
         this.handler = context.handler();
         this.metrics = context.metrics().of(from);
         this.loop = request.eventLoop().withoutContext();
@@ -82,6 +84,7 @@ final class InboundStream implements Subscriber<HttpObject>, FrameReader.Sink {
         ResponseHeadersBuilder headers = ResponseHeaders.builder(HttpStatus.OK);
         origin = Handshake.origin(request.headers());
         headers.add(PeerProtocol.ORIGIN, handler.origin().toString());
+        headers.add(PeerProtocol.PROCESS, process);
         if (!handler.hasHistory()) {
             headers.add(PeerProtocol.NO_HISTORY, "true");
         }

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 record PeerEndpoint(String url, boolean isTls, @Nullable String host, SocketAddress address) {
 
     /** Never shut down: a lookup cannot be interrupted, and must not delay a member's stop. */
-    private static final Executor LOOKUPS =
+    static final Executor LOOKUPS =
             Executors.newCachedThreadPool(new DefaultThreadFactory("garboard-peer-resolver", true));
 
     /** Asks the system's resolver, on another thread. Yields at least one address, in the order to try them. */

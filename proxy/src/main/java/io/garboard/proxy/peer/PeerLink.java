@@ -1,5 +1,9 @@
 package io.garboard.proxy.peer;
 
+import com.linecorp.armeria.common.RequestHeaders;
+import java.util.stream.Stream;
+import java.util.concurrent.TimeUnit;
+
 import com.linecorp.armeria.common.HttpStatus;
 import io.garboard.core.peer.PeerAddress;
 import io.garboard.core.raft.Message;
@@ -24,6 +28,7 @@ final class PeerLink implements PeerStream.Owner {
     private final PeerStream control;
     private final PeerStream bulk;
     private final Set<StreamKind> streamsUp = EnumSet.noneOf(StreamKind.class);
+    private final Whereabouts whereabouts;
     private List<String> urls;
     private volatile @Nullable PeerConnection client;
     private volatile @Nullable PeerEndpoint connected;
@@ -39,6 +44,7 @@ final class PeerLink implements PeerStream.Owner {
         this.urls = address.peerUrls();
         this.context = context;
         this.metrics = context.metrics().of(memberId);
+        this.whereabouts = new Whereabouts(TimeUnit.MILLISECONDS.toNanos(2 * context.config().timing().silenceMillis()));
         this.control = new PeerStream(StreamKind.CONTROL, memberId, urls, context, this);
         this.bulk = new PeerStream(StreamKind.BULK, memberId, urls, context, this);
     }
@@ -90,6 +96,24 @@ final class PeerLink implements PeerStream.Owner {
         return lastFailure;
     }
 
+    /** Whether the sender of this stream is the member, and not a copy of it. */
+    boolean admits(RequestHeaders headers) {
+        Whereabouts.Verdict verdict = whereabouts.called(
+                headers.get(PeerProtocol.PROCESS, ""), PeerProtocol.urls(headers, PeerProtocol.MOVED_TO), System.nanoTime());
+        context.loop().execute(() -> {
+            dialWhereItIs();
+            if (verdict == Whereabouts.Verdict.ADMIT_ORIGINAL) {
+                control.abort(Handshake.RUNS_TWICE);
+                bulk.abort(Handshake.RUNS_TWICE);
+            }
+        });
+        return verdict != Whereabouts.Verdict.REFUSE;
+    }
+
+    void hungUp() {
+        whereabouts.hungUp();
+    }
+
     private String hex() {
         return Long.toHexString(memberId);
     }
@@ -102,14 +126,23 @@ final class PeerLink implements PeerStream.Owner {
     }
 
     void urls(List<String> changed) {
+        if (!changed.equals(urls)) {
+            whereabouts.listedElsewhere();
+        }
         urls = changed;
-        control.urls(changed);
-        bulk.urls(changed);
+        dialWhereItIs();
+    }
+
+    private void dialWhereItIs() {
+        List<String> all = Stream.concat(urls.stream(), whereabouts.movedTo().stream()).distinct().toList();
+        control.urls(all);
+        bulk.urls(all);
     }
 
     @Override
-    public void up(PeerStream stream, PeerConnection opened, PeerEndpoint endpoint) {
+    public void up(PeerStream stream, PeerConnection opened, PeerEndpoint endpoint, String process) {
         if (stream == control) {
+            whereabouts.connected(process, urls.contains(endpoint.url()));
             client = opened;
             connected = endpoint;
             wasRunning = true;
@@ -134,7 +167,9 @@ final class PeerLink implements PeerStream.Owner {
         if (stream == control) {
             client = null;
             connected = null;
+            whereabouts.disconnected();
         }
+        dialWhereItIs();
         streamsUp.remove(kindOf(stream));
         boolean wasActive = activeSinceNanos != 0;
         activeSinceNanos = 0;

@@ -57,6 +57,12 @@ final class PeerProtocol {
     /** The peer URLs at which the sender of a status request asks to be added, separated by commas. */
     static final AsciiString JOIN_AT = AsciiString.cached("garboard-join-at");
 
+    /** Random for each start: of the sender of a stream, or of the response to one. Earlier releases send none. */
+    static final AsciiString PROCESS = AsciiString.cached("garboard-process");
+
+    /** The advertised peer URLs of the sender of a stream, if they are not those in the member list. */
+    static final AsciiString MOVED_TO = AsciiString.cached("garboard-moved-to");
+
     /** The {@code HistoryOrigin} of the sender of a stream, or of the response to one. Earlier releases send none. */
     static final AsciiString ORIGIN = AsciiString.cached("garboard-origin");
 

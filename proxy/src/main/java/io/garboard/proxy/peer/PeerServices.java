@@ -34,11 +34,11 @@ final class PeerServices {
     private final Handshake handshake;
     private final StreamService streams;
 
-    PeerServices(PeerContext context, Supplier<@Nullable ManagedStatus> status) {
+    PeerServices(PeerContext context, PeerLinks links, Supplier<@Nullable ManagedStatus> status) {
         this.context = context;
         this.status = status;
         this.handshake = new Handshake(context.config(), context.handler());
-        this.streams = new StreamService(context, handshake);
+        this.streams = new StreamService(context, handshake, links);
     }
 
     void install(ServerBuilder builder) {

@@ -1,5 +1,7 @@
 package io.garboard.proxy.peer;
 
+import java.util.Collections;
+
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.RequestHeaders;
@@ -34,7 +36,7 @@ final class PeerStream implements StreamRequest.Owner {
     /** Told of the stream's ups and downs. */
     interface Owner {
         /** The stream works. */
-        void up(PeerStream stream, PeerConnection connection, PeerEndpoint endpoint);
+        void up(PeerStream stream, PeerConnection connection, PeerEndpoint endpoint, String process);
 
         /**
          * The stream does not work any more, or still not.
@@ -142,9 +144,14 @@ final class PeerStream implements StreamRequest.Owner {
         for (ClusterMember member : context.handler().clusterMembers()) {
             if (member.id() == config.memberId()) {
                 builder.add(PeerProtocol.PEER_URLS, String.join(",", member.peerUrls()));
+                List<String> advertised = context.advertisedUrls();
+                if (!advertised.isEmpty() && Collections.disjoint(advertised, member.peerUrls())) {
+                    builder.add(PeerProtocol.MOVED_TO, String.join(",", advertised));
+                }
             }
         }
         builder.add(PeerProtocol.ORIGIN, context.handler().origin().toString());
+        builder.add(PeerProtocol.PROCESS, context.process());
         if (!context.handler().hasHistory()) {
             builder.add(PeerProtocol.NO_HISTORY, "true");
         }
@@ -176,7 +183,7 @@ final class PeerStream implements StreamRequest.Owner {
         queue.open();
         PeerConnection opened = connection;
         if (opened != null && endpoint != null) {
-            owner.up(this, opened, endpoint);
+            owner.up(this, opened, endpoint, headers.get(PeerProtocol.PROCESS, ""));
         }
         timer = loop.scheduleAtFixedRate(
                 this::probe, 0, context.config().timing().probeMillis(), TimeUnit.MILLISECONDS);
@@ -293,12 +300,16 @@ final class PeerStream implements StreamRequest.Owner {
         }
     }
 
-    void close() {
-        closed = true;
+    void abort(String reason) {
         StreamRequest current = request;
         if (current != null) {
-            current.abort("closed");
+            current.abort(reason);
         }
+    }
+
+    void close() {
+        closed = true;
+        abort("closed");
         cancelTimer();
     }
 }

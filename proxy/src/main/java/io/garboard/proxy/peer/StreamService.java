@@ -1,5 +1,7 @@
 package io.garboard.proxy.peer;
 
+import com.linecorp.armeria.common.HttpStatus;
+
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.server.HttpService;
@@ -21,9 +23,11 @@ final class StreamService {
 
     private final PeerContext context;
     private final Handshake handshake;
+    private final PeerLinks links;
     private final Map<Key, InboundStream> open = new ConcurrentHashMap<>();
 
-    StreamService(PeerContext context, Handshake handshake) {
+    StreamService(PeerContext context, Handshake handshake, PeerLinks links) {
+        this.links = links;
         this.context = context;
         this.handshake = handshake;
     }
@@ -39,12 +43,20 @@ final class StreamService {
             return refusal.response();
         }
         long from = Handshake.from(http.headers());
+        PeerLink link = links.find(from);
+        if (link != null && !link.admits(http.headers())) {
+            return new Handshake.Refusal(HttpStatus.PRECONDITION_FAILED, Handshake.RUNS_TWICE).response();
+        }
         String peerUrls = http.headers().get(PeerProtocol.PEER_URLS, "");
         if (!peerUrls.isEmpty()) {
             context.handler().introduced(new PeerAddress(from, List.of(peerUrls.split(","))));
         }
         Key key = new Key(from, kind);
-        InboundStream stream = new InboundStream(from, kind, context, request, ended -> open.remove(key, ended));
+        InboundStream stream = new InboundStream(from, kind, context, request, ended -> {
+            if (open.remove(key, ended) && kind == StreamKind.CONTROL && link != null) {
+                link.hungUp();
+            }
+        });
         InboundStream before = open.put(key, stream);
         if (before != null) {
             before.close("it has opened another one");

@@ -1,5 +1,8 @@
 package io.garboard.proxy.peer;
 
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Timeout;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.resolver.HostsFileEntriesProvider;
@@ -30,5 +33,17 @@ class AddressNamesTest {
         byte[] v6 = new byte[16];
         v6[0] = (byte) 0xfd;
         assertThat(AddressNames.reverseName(InetAddress.getByAddress(v6))).isEqualTo("0.".repeat(30) + "d.f.ip6.arpa.");
+    }
+
+    @Test
+    @Timeout(120)
+    void aLookupThatHangsDelaysNoOther() {
+        CompletableFuture<Boolean> hung = new CompletableFuture<>();
+        try {
+            assertThat(AddressNames.anyOf(List.of(hung::join, () -> false, () -> true))).isTrue();
+        } finally {
+            hung.complete(false);
+        }
+        assertThat(AddressNames.anyOf(List.of(() -> false, () -> false))).isFalse();
     }
 }

@@ -24,6 +24,9 @@ final class LeaderReconciler {
 
     /** Longer than a restart usually takes. */
     private static final long GONE_NANOS = TimeUnit.SECONDS.toNanos(30);
+    /** A learner is starting as soon as it is added, which takes minutes on a small share of a core. */
+    private static final long LEARNER_GONE_NANOS = TimeUnit.MINUTES.toNanos(5);
+
     /** For how long after a change every tick has a survey. */
     private static final long BUSY_NANOS = TimeUnit.SECONDS.toNanos(10);
 
@@ -134,7 +137,7 @@ final class LeaderReconciler {
         for (ClusterMember each : seen.members) {
             if (member.connectedSinceNanos(each.id()) != 0) {
                 connected.add(each.id());
-            } else if (now - disconnectedNanos.getOrDefault(each.id(), now) >= GONE_NANOS) {
+            } else if (now - disconnectedNanos.getOrDefault(each.id(), now) >= (each.learner() ? LEARNER_GONE_NANOS : GONE_NANOS)) {
                 gone.add(each.id());
             }
         }

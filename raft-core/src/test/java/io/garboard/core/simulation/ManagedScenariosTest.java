@@ -240,6 +240,29 @@ class ManagedScenariosTest {
         assertThat(simulation.counts).containsEntry("foundings", 1).doesNotContainKey("automatic restores");
     }
 
+    @Test
+    void aLearnerThatTakesMinutesToStartKeepsItsPlace() {
+        onThreeMembers(false, () -> {
+            ManagedMachine slow = members.get(2);
+            loseDisk(slow);
+            long deadline = simulation.schedule.nowNanos() + 60 * SECOND;
+            while (slow.identity == null) {
+                assertThat(simulation.schedule.step(deadline)).isTrue();
+            }
+            long id = slow.identity.memberId();
+            members.forEach(other -> simulation.cuts.add(ManagedSimulation.link(slow, other)));
+            ManagedMachine next = simulation.machines.get(3);
+            simulation.size = 4;
+            next.off = false;
+            for (ManagedMachine machine : simulation.machines.subList(0, 4)) {
+                simulation.configure(machine, goal -> goal.withMembers(simulation.members(4)));
+            }
+            simulation.runFor(120 * SECOND);
+            assertThat(members.get(0).life.member.membership().isRemoved(id)).isFalse();
+            simulation.cuts.clear();
+        });
+    }
+
     /** The handshake refuses a peer that has run before and has no history. */
     @Test
     void theHandshakeKnowsWhichPeersHaveRun() {

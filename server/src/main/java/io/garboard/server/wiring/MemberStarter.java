@@ -1,5 +1,10 @@
 package io.garboard.server.wiring;
 
+import io.garboard.core.cluster.ClusterMember;
+import java.util.Collections;
+import java.util.List;
+import io.garboard.core.member.MembershipControl;
+
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import io.garboard.core.startup.ManagedStartup;
@@ -57,6 +62,7 @@ record MemberStarter(
             while (true) {
                 try {
                     Started started = start(host.startup().next(), () -> null, removal);
+                    followMove(started.member().membership());
                     listenForPeers(started.member());
                     return started;
                 } catch (StartException e) {
@@ -67,6 +73,29 @@ record MemberStarter(
             }
         } catch (IOException e) {
             throw failure(e);
+        }
+    }
+
+    /** Empty if the flag has its default, which says nothing about where the member is. */
+    private List<String> advertisedUrls() {
+        List<String> urls = config.initialCluster().advertisedPeerUrls();
+        return urls.equals(List.of("http://localhost:2380")) ? List.of() : urls;
+    }
+
+    /** If the others have moved too, only {@code --initial-cluster} tells where they are. */
+    private void followMove(MembershipControl member) {
+        List<String> advertised = advertisedUrls();
+        for (ClusterMember self : member.members()) {
+            if (self.id() == member.status().memberId()
+                    && !advertised.isEmpty()
+                    && Collections.disjoint(advertised, self.peerUrls())) {
+                LOG.warn(
+                        "--initial-advertise-peer-urls is not the member list's {}. If this member has moved, run etcdctl member update {} --peer-urls={}",
+                        self.peerUrls(),
+                        Long.toHexString(self.id()),
+                        String.join(",", advertised));
+                member.alsoDial(config.initialCluster().members());
+            }
         }
     }
 
@@ -102,7 +131,7 @@ record MemberStarter(
                             bootstrapped.identity(),
                             bootstrapped.settings(),
                             data.dir().wal());
-            network = new HttpPeerNetwork(config.proxy().peers(bootstrapped.identity()), metrics.meters(), status);
+            network = new HttpPeerNetwork(config.proxy().peers(bootstrapped.identity()), metrics.meters(), status, advertisedUrls());
         } catch (IOException | IllegalArgumentException e) {
             closeAfter(e, storage);
             throw failure(e);
