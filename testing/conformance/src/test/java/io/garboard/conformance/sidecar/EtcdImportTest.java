@@ -1,5 +1,7 @@
 package io.garboard.conformance.sidecar;
 
+import io.garboard.conformance.harness.Etcdctl;
+
 import static io.garboard.conformance.harness.ServerKind.ETCD;
 import static io.garboard.conformance.harness.ServerKind.GARBOARD_LMDB;
 import static io.garboard.conformance.sidecar.MemberState.refusal;
@@ -28,7 +30,6 @@ class EtcdImportTest {
             MemberState.etcdctl(server, "put secrets/last acknowledged");
             assertThat(refusal(second, null, "--data-dir=" + data)).contains("etcd is running in");
             server.kill();
-            assertThat(refusal(server, null)).contains("stop it with SIGTERM");
             start(server, ETCD);
             List<String> before = MemberState.of(server);
             server.stop();
@@ -66,6 +67,34 @@ class EtcdImportTest {
         }
     }
 
+    /** Its database is as good as empty, so the WAL has everything. */
+    @Test
+    void theDirectoryOfAKilledEtcdLosesNothing() throws Exception {
+        try (ServerProcess server = ServerProcess.launch(ETCD, "--bcrypt-cost=4", "--backend-batch-interval=1h")) {
+            MemberState.fill(server);
+            String lease = MemberState.etcdctl(server, "lease grant 100000").split(" ", -1)[1];
+            for (String command : List.of(
+                    "role add reader",
+                    "role grant-permission reader read secrets/ --prefix",
+                    "user add alice:pw",
+                    "user grant-role alice reader",
+                    "put secrets/revoked 1 --lease=" + lease,
+                    "lease revoke " + lease,
+                    "put secrets/last acknowledged")) {
+                MemberState.etcdctl(server, command);
+            }
+            Etcdctl etcdctl = new Etcdctl(server.endpoint());
+            assertThat(etcdctl.run("--user=alice:pw", "put", "secrets/denied", "1").err()).contains("permission denied");
+            List<String> before = MemberState.of(server);
+            server.kill();
+
+            start(server, null);
+            assertThat(server.log()).containsPattern("laterRequests=[1-9]");
+            assertThat(MemberState.of(server)).isEqualTo(before);
+            assertThat(etcdctl.insist("--user=alice:pw", "get", "secrets/last").out()).contains("acknowledged");
+        }
+    }
+
     /** Volumes that were made alike give their files the same inode numbers. */
     @Test
     @SuppressWarnings("try") // the other etcd only runs
@@ -96,10 +125,7 @@ class EtcdImportTest {
         try (ClusterProcesses etcd = ClusterProcesses.launch(ETCD, 2)) {
             assertThat(refusal(etcd.newcomer(GARBOARD_LMDB, List.copyOf(etcd.members())), null))
                     .contains("cannot mix", "garboard migrate");
-            ServerProcess member = etcd.member(1);
-            member.stop();
-            assertThat(refusal(member, null)).contains("cluster of 2 members", "cannot mix", "garboard migrate");
-            start(member, ETCD);
+            
         }
     }
 }

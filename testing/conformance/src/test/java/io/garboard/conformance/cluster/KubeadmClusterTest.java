@@ -1,0 +1,207 @@
+package io.garboard.conformance.cluster;
+
+import java.util.ArrayList;
+import io.garboard.conformance.harness.Await;
+import org.junit.jupiter.api.BeforeEach;
+import java.util.stream.Collectors;
+import java.nio.file.Files;
+import java.io.IOException;
+import java.util.List;
+import io.garboard.conformance.harness.ServerKind;
+import io.garboard.conformance.harness.ServerProcess;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import static org.assertj.core.api.Assertions.assertThat;
+
+/** Three members with the flags and the membership calls of kubeadm, without kubelets. */
+@Tag("conformance")
+class KubeadmClusterTest extends SelfManagedMembers {
+
+    private static final List<String> OUR_SETTINGS = List.of("--self-managed", "--external-membership");
+
+    @BeforeEach
+    void prepareNodes() throws Exception {
+        usePeerTls();
+        prepare(ServerKind.ETCD, ServerKind.ETCD, ServerKind.ETCD);
+    }
+
+    /** As after kubeadm upgrade, with a list of the node alone. */
+    @Override
+    void start(ServerProcess member) throws IOException {
+        start(member, name(member) + "=" + peerUrl(member), "new");
+    }
+
+    private void start(ServerProcess member, String list, String state) throws IOException {
+        List<String> all = new ArrayList<>(flags);
+        all.addAll(ownFlags.getOrDefault(member, List.of()));
+        all.addAll(List.of(
+                "--name=" + name(member),
+                "--listen-metrics-urls=" + metrics.get(member).endpoint(),
+                "--listen-peer-urls=" + peerUrl(member),
+                "--initial-advertise-peer-urls=" + peerUrl(member),
+                "--experimental-initial-corrupt-check=true",
+                "--initial-cluster=" + list,
+                "--initial-cluster-state=" + state));
+        member.startWithoutWaiting(all.toArray(String[]::new));
+    }
+
+    private void init() throws Exception {
+        start(members.get(0));
+        members.get(0).awaitReady();
+        join(members.get(1), members.subList(0, 2));
+        join(members.get(2), members);
+    }
+
+    private void join(ServerProcess member, List<ServerProcess> cluster) throws Exception {
+        String[] added = {""};
+        Await.until(PATIENCE, () -> added[0] + logs(), () -> {
+            added[0] = ctl(members.get(0), "member add " + name(member) + " --learner --peer-urls=" + peerUrl(member)).err();
+            return idOf(member) != null;
+        });
+        String id = idOf(member);
+        start(
+                member,
+                cluster.stream().map(each -> name(each) + "=" + peerUrl(each)).collect(Collectors.joining(",")),
+                "existing");
+        awaitMember(member, ", started, ");
+        assertThat(lineOf(member)).as("the promotion is kubeadm's").startsWith(id).endsWith("true");
+        Await.until(PATIENCE, this::logs, () -> {
+            ctl(members.get(0), "member promote " + id);
+            return lineOf(member).endsWith("false");
+        });
+        member.awaitReady();
+    }
+
+    private String lineOf(ServerProcess member) throws Exception {
+        ServerProcess other = members.stream()
+                .filter(each -> each != member && each.isRunning())
+                .findFirst()
+                .orElseThrow();
+        return ctl(other, "member list").out().lines()
+                .filter(line -> line.contains(peerUrl(member) + ","))
+                .findFirst()
+                .orElse("");
+    }
+
+    private String idOf(ServerProcess member) throws Exception {
+        String line = lineOf(member);
+        return line.isEmpty() ? null : line.split(",", -1)[0];
+    }
+
+    private void awaitMember(ServerProcess member, String text) {
+        Await.until(PATIENCE, this::logs, () -> lineOf(member).contains(text));
+    }
+
+    private void changeImage(ServerProcess member, ServerKind kind) throws IOException {
+        if (member.isRunning()) {
+            member.stop();
+        }
+        member.become(kind);
+        start(member);
+    }
+
+    private void loseDisk(ServerProcess member) throws IOException {
+        member.kill();
+        member.deleteData();
+    }
+
+    @Test
+    void threeEtcdsChangeTheirImageUnderLoad() throws Exception {
+        flags.add("--backend-batch-interval=1h");
+        init();
+        String before = ctl(members.get(0), "member list").out();
+        ServerProcess first = members.get(0);
+        try (ClusterUnderLoad load = new ClusterUnderLoad(members, this::logs, new SplittableRandom(1))) {
+            load.awaitWrites("on etcd");
+            changeImage(first, ServerKind.GARBOARD_LMDB);
+            assertThat(awaitReadyz(first, "waits for")).contains("m2", "m3");
+            load.awaitWrites("while the first waits");
+            changeImage(first, ServerKind.ETCD);
+            first.awaitReady();
+            changeImage(first, ServerKind.GARBOARD_LMDB);
+            load.awaitWrites("while it waits again");
+
+            flags.remove("--backend-batch-interval=1h");
+            members.get(1).kill();
+            members.get(2).kill();
+            changeImage(members.get(1), ServerKind.GARBOARD_SQLITE);
+            changeImage(members.get(2), ServerKind.GARBOARD_LMDB);
+            members.forEach(ServerProcess::awaitReady);
+            load.awaitWrites("on Garboard");
+            load.finish();
+        }
+        assertThat(logs()).containsOnlyOnce("imported etcd's data");
+        Await.until(PATIENCE, this::logs, () -> ctl(first, "member list").out().equals(before));
+        assertThat(members).allMatch(member -> Files.exists(member.dataDirectory().resolve("etcd-before-import/snap/db")));
+        changeImage(members.get(2), ServerKind.ETCD);
+        assertThat(members.get(2).awaitEnd()).as("etcd on Garboard's files").isPositive();
+    }
+
+    @Test
+    void anEmptiedMemberServesNothingOfItsOwn() throws Exception {
+        members.forEach(member -> member.become(ServerKind.GARBOARD_LMDB));
+        init();
+        ServerProcess first = members.get(0);
+        ctl(first, "put k 1");
+        loseDisk(first);
+        start(first);
+        assertThat(first.awaitEnd()).isEqualTo(4);
+
+        // The others call only after it has taken a write.
+        first.deleteData();
+        members.subList(1, 3).forEach(ServerProcess::pause);
+        start(first);
+        first.awaitReady();
+        ctl(first, "put k-stray 1");
+        members.subList(1, 3).forEach(ServerProcess::unpause);
+        assertThat(first.awaitEnd()).isEqualTo(4);
+        start(first);
+        assertThat(first.awaitEnd()).isEqualTo(4);
+        assertThat(first.logTail()).contains("an earlier run recorded", "--force-new-cluster");
+
+        ownFlags.put(first, List.of("--force-new-cluster"));
+        int logged = first.log().length();
+        start(first);
+        first.awaitReady();
+        Await.until(PATIENCE, this::logs, () -> first.log().substring(logged).contains("is turned away"));
+        assertThat(keys(first)).containsExactly("k-stray");
+    }
+
+    @Test
+    void withOurSettingsDisksAreReplacedAndKubeadmKeepsTheList() throws Exception {
+        members.forEach(member -> member.become(ServerKind.GARBOARD_LMDB));
+        useBackups();
+        flags.addAll(OUR_SETTINGS);
+        flags.add("--cluster-file=" + directory.resolve("cluster.yaml"));
+        init();
+        ServerProcess first = members.get(0);
+        ctl(first, "put k 1");
+
+        loseDisk(first);
+        start(first);
+        awaitVoters(3);
+        assertThat(keys(first)).containsExactly("k");
+
+        // kubeadm reset, whose kubelet restarts the member once more.
+        ServerProcess last = members.get(2);
+        Await.until(PATIENCE, this::logs, () -> idOf(last) == null
+                || ctl(first, "member remove " + idOf(last)).exitCode() == 0);
+        assertThat(last.awaitEnd()).isEqualTo(75);
+        start(last, list(), "existing");
+        awaitReadyz(last, "the cluster has no member at this peer URL");
+        loseDisk(last);
+        join(last, members);
+
+        awaitBackup();
+        members.forEach(ServerProcess::kill);
+        for (ServerProcess member : members) {
+            member.deleteData();
+            start(member);
+        }
+        members.forEach(member -> awaitReadyz(member, "list every member"));
+        configure("");
+        awaitVoters(3);
+        assertThat(keys(last)).containsExactly("k");
+    }
+}
