@@ -1,8 +1,5 @@
 package io.garboard.proxy.peer;
 
-import java.util.function.BooleanSupplier;
-import java.util.concurrent.CompletableFuture;
-
 import io.netty.resolver.HostsFileEntriesProvider;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -12,6 +9,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Properties;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import javax.naming.Context;
 import javax.naming.NamingException;
@@ -70,7 +69,8 @@ final class AddressNames {
 
     /** Whoever owns an address chooses its PTR records, so a name counts only if it leads back. */
     private static List<String> confirmedNames(InetAddress address, List<String> patterns) {
- return ptrRecords(address).stream().filter(name -> matches(List.of(name), patterns))
+        return ptrRecords(address).stream()
+                .filter(name -> matches(List.of(name), patterns))
                 .filter(name -> resolvesTo(name, address))
                 .toList();
     }

@@ -31,8 +31,9 @@ final class Handshake {
             "origin mismatch: one member was forced to continue as a new cluster without the other."
                     + " Choose the side whose data you keep, then stop the other's members and add them with empty data directories";
 
-    static final String RUNS_TWICE = "another process has been connected as this member. If this lasts, one of the two runs on a"
-            + " copy of the other's disk: stop it. If the member has moved, run etcdctl member update";
+    static final String RUNS_TWICE =
+            "another process has been connected as this member. If this lasts, one of the two runs on a"
+                    + " copy of the other's disk: stop it. If the member has moved, run etcdctl member update";
 
     private final PeerConfig config;
     private final PeerHandler handler;

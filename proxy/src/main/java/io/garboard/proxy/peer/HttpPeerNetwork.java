@@ -1,7 +1,5 @@
 package io.garboard.proxy.peer;
 
-import java.security.SecureRandom;
-
 import io.garboard.config.ListenUrl;
 import io.garboard.core.peer.PeerAddress;
 import io.garboard.core.peer.PeerCallback;
@@ -17,6 +15,7 @@ import io.garboard.core.raft.Message;
 import io.garboard.proxy.tls.PeerTls;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
+import java.security.SecureRandom;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.ExecutorService;
@@ -45,7 +44,7 @@ public final class HttpPeerNetwork implements PeerNetwork {
     private final PeerConfig config;
     private final @Nullable PeerTls tls;
     private final Supplier<@Nullable ManagedStatus> status;
-    private final List<String> advertisedUrls;
+    private final PeerUrlFlags flags;
     private final PeerMetrics metrics;
     private final PeerClients clients;
     private final ExecutorService blocking;
@@ -60,19 +59,18 @@ public final class HttpPeerNetwork implements PeerNetwork {
      * @throws IOException if a TLS file cannot be read or used; the message names it
      */
     public HttpPeerNetwork(PeerConfig config, MeterRegistry meters) throws IOException {
-        this(config, meters, () -> null, List.of());
+        this(config, meters, () -> null, PeerUrlFlags.NONE);
     }
 
     /**
      * The same for a server.
      *
      * @param status of a self-managed member; null until it may be told
-     * @param advertisedUrls announced to the others if the member list has other ones
      */
     public HttpPeerNetwork(
-            PeerConfig config, MeterRegistry meters, Supplier<@Nullable ManagedStatus> status, List<String> advertisedUrls)
+            PeerConfig config, MeterRegistry meters, Supplier<@Nullable ManagedStatus> status, PeerUrlFlags flags)
             throws IOException {
-        this.advertisedUrls = advertisedUrls.stream().sorted().toList();
+        this.flags = flags;
         this.status = status;
         this.config = config;
         this.tls = config.tls() == null ? null : new PeerTls(config.tls());
@@ -103,8 +101,16 @@ public final class HttpPeerNetwork implements PeerNetwork {
         if (closed || running != null) {
             throw new IllegalStateException("a network is started once");
         }
-        PeerContext context =
-                new PeerContext(config, Long.toHexString(new SecureRandom().nextLong()), advertisedUrls, handler, metrics, clients, clients.loop(), blocking, new SplittableRandom());
+        PeerContext context = new PeerContext(
+                config,
+                Long.toHexString(new SecureRandom().nextLong()),
+                flags,
+                handler,
+                metrics,
+                clients,
+                clients.loop(),
+                blocking,
+                new SplittableRandom());
         PeerLinks links = new PeerLinks(context);
         PeerServices services = new PeerServices(context, links, status);
         PeerListeners opened = new PeerListeners(config, tls, blocking, services::install);

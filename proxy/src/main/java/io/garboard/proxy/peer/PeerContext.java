@@ -1,7 +1,5 @@
 package io.garboard.proxy.peer;
 
-import java.util.List;
-
 import io.garboard.core.peer.PeerHandler;
 import io.netty.channel.EventLoop;
 import java.util.concurrent.Executor;
@@ -11,15 +9,14 @@ import java.util.random.RandomGenerator;
  * What the parts of one member's network share.
  *
  * @param process tells this start from every other with the same member id
- * @param advertisedUrls this member's, sorted; empty if they are not configured
  * @param loop runs the streams and calls to other members
  * @param blocking for reading and writing files
  * @param jitter spreads attempts to connect; used on the loop alone
  */
 record PeerContext(
         PeerConfig config,
- String process,
- List<String> advertisedUrls,
+        String process,
+        PeerUrlFlags flags,
         PeerHandler handler,
         PeerMetrics metrics,
         PeerClients clients,

@@ -1,15 +1,18 @@
 package io.garboard.proxy.peer;
 
-import com.linecorp.armeria.common.RequestHeaders;
-import java.util.stream.Stream;
-import java.util.concurrent.TimeUnit;
-
 import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.common.RequestHeaders;
+import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.peer.PeerAddress;
 import io.garboard.core.raft.Message;
+import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongPredicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,6 +32,8 @@ final class PeerLink implements PeerStream.Owner {
     private final PeerStream bulk;
     private final Set<StreamKind> streamsUp = EnumSet.noneOf(StreamKind.class);
     private final Whereabouts whereabouts;
+    private final LongPredicate isConnected;
+    private final Map<StreamKind, String> processes = new EnumMap<>(StreamKind.class);
     private List<String> urls;
     private volatile @Nullable PeerConnection client;
     private volatile @Nullable PeerEndpoint connected;
@@ -39,12 +44,15 @@ final class PeerLink implements PeerStream.Owner {
     /** Whether the control stream has worked since the member was last reported as exited. */
     private boolean wasRunning;
 
-    PeerLink(PeerAddress address, PeerContext context) {
+    /** @param isConnected whether the link to a member works */
+    PeerLink(PeerAddress address, PeerContext context, LongPredicate isConnected) {
+        this.isConnected = isConnected;
         this.memberId = address.memberId();
         this.urls = address.peerUrls();
         this.context = context;
         this.metrics = context.metrics().of(memberId);
-        this.whereabouts = new Whereabouts(TimeUnit.MILLISECONDS.toNanos(2 * context.config().timing().silenceMillis()));
+        this.whereabouts = new Whereabouts(
+                TimeUnit.MILLISECONDS.toNanos(2 * context.config().timing().silenceMillis()));
         this.control = new PeerStream(StreamKind.CONTROL, memberId, urls, context, this);
         this.bulk = new PeerStream(StreamKind.BULK, memberId, urls, context, this);
     }
@@ -99,12 +107,13 @@ final class PeerLink implements PeerStream.Owner {
     /** Whether the sender of this stream is the member, and not a copy of it. */
     boolean admits(RequestHeaders headers) {
         Whereabouts.Verdict verdict = whereabouts.called(
-                headers.get(PeerProtocol.PROCESS, ""), PeerProtocol.urls(headers, PeerProtocol.MOVED_TO), System.nanoTime());
+                headers.get(PeerProtocol.PROCESS, ""),
+                PeerProtocol.urls(headers, PeerProtocol.MOVED_TO),
+                System.nanoTime());
         context.loop().execute(() -> {
             dialWhereItIs();
             if (verdict == Whereabouts.Verdict.ADMIT_ORIGINAL) {
-                control.abort(Handshake.RUNS_TWICE);
-                bulk.abort(Handshake.RUNS_TWICE);
+                reconnect();
             }
         });
         return verdict != Whereabouts.Verdict.REFUSE;
@@ -133,8 +142,27 @@ final class PeerLink implements PeerStream.Owner {
         dialWhereItIs();
     }
 
+    /** Otherwise a copy could complete a second quorum, on this side of a partition. */
+    private boolean hasQuorumWithoutIt() {
+        List<ClusterMember> voters = context.handler().clusterMembers().stream()
+                .filter(member -> !member.learner())
+                .toList();
+        long reached = voters.stream()
+                .map(ClusterMember::id)
+                .filter(id -> id == context.config().memberId() || (id != memberId && isConnected.test(id)))
+                .count();
+        return reached > voters.size() / 2;
+    }
+
+    private void reconnect() {
+        control.abort(Handshake.RUNS_TWICE);
+        bulk.abort(Handshake.RUNS_TWICE);
+    }
+
     private void dialWhereItIs() {
-        List<String> all = Stream.concat(urls.stream(), whereabouts.movedTo().stream()).distinct().toList();
+        Stream<String> moved = whereabouts.movedTo().stream()
+                .filter(url -> context.flags().initialCluster().contains(url) || hasQuorumWithoutIt());
+        List<String> all = Stream.concat(urls.stream(), moved).distinct().toList();
         control.urls(all);
         bulk.urls(all);
     }
@@ -148,6 +176,10 @@ final class PeerLink implements PeerStream.Owner {
             wasRunning = true;
         }
         streamsUp.add(kindOf(stream));
+        processes.put(kindOf(stream), process);
+        if (Set.copyOf(processes.values()).size() > 1) {
+            context.loop().execute(this::reconnect);
+        }
         if (streamsUp.size() == StreamKind.values().length) {
             long now = System.nanoTime();
             activeSinceNanos = now == 0 ? 1 : now;
@@ -171,6 +203,7 @@ final class PeerLink implements PeerStream.Owner {
         }
         dialWhereItIs();
         streamsUp.remove(kindOf(stream));
+        processes.remove(kindOf(stream));
         boolean wasActive = activeSinceNanos != 0;
         activeSinceNanos = 0;
         if (wasActive) {

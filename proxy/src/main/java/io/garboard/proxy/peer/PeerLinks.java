@@ -30,7 +30,7 @@ final class PeerLinks {
         for (PeerAddress other : others) {
             PeerLink known = find(other.memberId());
             if (known == null) {
-                PeerLink added = new PeerLink(other, context);
+                PeerLink added = new PeerLink(other, context, this::isConnected);
                 context.loop().execute(added::connect);
                 changed.add(added);
             } else {
@@ -44,6 +44,11 @@ final class PeerLinks {
             }
         }
         links = List.copyOf(changed);
+    }
+
+    private boolean isConnected(long memberId) {
+        PeerLink link = find(memberId);
+        return link != null && link.activeSinceNanos() != 0;
     }
 
     private void check(List<PeerAddress> others) {

@@ -1,15 +1,14 @@
 package io.garboard.proxy.peer;
 
 import com.linecorp.armeria.common.HttpHeaders;
-import java.util.List;
-import io.garboard.core.membership.PeerUrls;
-
 import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.common.RequestHeadersBuilder;
+import io.garboard.core.membership.PeerUrls;
 import io.garboard.core.peer.MessageWriter;
 import io.netty.util.AsciiString;
+import java.util.List;
 
 /**
  * Names and numbers of the protocol between members.
@@ -90,7 +89,9 @@ final class PeerProtocol {
 
     /** Whether the sender, a Garboard or an etcd, takes the receiver for a member of its cluster. */
     static boolean isForMember(RequestHeaders headers) {
-        return headers.contains(TO) || headers.contains(CLUSTER_ID) || headers.path().equals(IMPORT);
+        return headers.contains(TO)
+                || headers.contains(CLUSTER_ID)
+                || headers.path().equals(IMPORT);
     }
 
     /** The URLs in a header, sorted; empty if it is absent or invalid. */

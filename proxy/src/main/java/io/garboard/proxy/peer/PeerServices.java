@@ -1,27 +1,25 @@
 package io.garboard.proxy.peer;
 
-import java.util.List;
-import com.linecorp.armeria.common.RequestHeaders;
-
-import io.garboard.proxy.tls.PeerTlsConfig;
-import javax.net.ssl.SSLSession;
-import com.linecorp.armeria.server.ServiceRequestContext;
-
 import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
+import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.common.ResponseHeadersBuilder;
 import com.linecorp.armeria.server.ServerBuilder;
+import com.linecorp.armeria.server.ServiceRequestContext;
 import io.garboard.core.membership.ClusterMemberJson;
 import io.garboard.core.peer.PeerProgress;
 import io.garboard.core.peer.wire.ManagedStatus;
 import io.garboard.proxy.http.HttpAnswers;
 import io.garboard.proxy.http.VersionAnswer;
+import io.garboard.proxy.tls.PeerTlsConfig;
+import java.util.List;
 import java.util.function.Supplier;
+import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /** What a running member serves on its peer URLs. */
@@ -51,11 +49,13 @@ final class PeerServices {
                 .build(new CallService(context, handshake));
         builder.service(PeerProtocol.SNAPSHOT, new SnapshotService(context, handshake));
         builder.service(PeerProtocol.STATUS, (ctx, req) -> status(status.get()));
-        builder.service(PeerProtocol.IMPORT, (ctx, req) -> status(context.handler()
-                .importStatus()
-                .setClusterId(context.config().clusterId())
-                .setMemberId(context.config().memberId())
-                .build()));
+        builder.service(
+                PeerProtocol.IMPORT,
+                (ctx, req) -> status(context.handler()
+                        .importStatus()
+                        .setClusterId(context.config().clusterId())
+                        .setMemberId(context.config().memberId())
+                        .build()));
         builder.service(PeerProtocol.MEMBERS, (ctx, req) -> members(req));
         builder.service(PeerProtocol.VERSION_PATH, (ctx, req) -> version(req));
         builder.serviceUnder("/", (ctx, req) -> notFound());

@@ -1,7 +1,5 @@
 package io.garboard.proxy.peer;
 
-import java.util.Collections;
-
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.RequestHeaders;
@@ -16,6 +14,7 @@ import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.EventLoop;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.Future;
@@ -135,16 +134,22 @@ final class PeerStream implements StreamRequest.Owner {
                 () -> attempt.abort("no answer to the handshake within " + patienceMillis + " ms"),
                 patienceMillis,
                 TimeUnit.MILLISECONDS);
-        opened.execute(HttpRequest.of(headers(config), attempt)).subscribe(attempt.response(), loop);
+        opened.execute(HttpRequest.of(headers(config, address.url()), attempt)).subscribe(attempt.response(), loop);
     }
 
-    private RequestHeaders headers(PeerConfig config) {
+    private RequestHeaders headers(PeerConfig config, String url) {
         RequestHeadersBuilder builder =
                 PeerProtocol.request(config.clusterId(), config.memberId(), memberId, kind.path());
         for (ClusterMember member : context.handler().clusterMembers()) {
+            // Only the member list says so of an address. A flag may name another cluster's by mistake.
+            if (member.id() == memberId
+                    && member.peerUrls().contains(url)
+                    && context.handler().isStarted(memberId)) {
+                builder.add(PeerProtocol.RECEIVER_HAS_RUN, "true");
+            }
             if (member.id() == config.memberId()) {
                 builder.add(PeerProtocol.PEER_URLS, String.join(",", member.peerUrls()));
-                List<String> advertised = context.advertisedUrls();
+                List<String> advertised = context.flags().advertised();
                 if (!advertised.isEmpty() && Collections.disjoint(advertised, member.peerUrls())) {
                     builder.add(PeerProtocol.MOVED_TO, String.join(",", advertised));
                 }
@@ -155,9 +160,7 @@ final class PeerStream implements StreamRequest.Owner {
         if (!context.handler().hasHistory()) {
             builder.add(PeerProtocol.NO_HISTORY, "true");
         }
-        if (context.handler().isStarted(memberId)) {
-            builder.add(PeerProtocol.RECEIVER_HAS_RUN, "true");
-        }
+
         return builder.build();
     }
 

@@ -1,9 +1,8 @@
 package io.garboard.proxy.peer;
 
-import com.linecorp.armeria.common.HttpStatus;
-
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import io.garboard.core.peer.PeerAddress;

@@ -2,7 +2,6 @@ package io.garboard.proxy.peer;
 
 import com.linecorp.armeria.common.CommonPools;
 import com.linecorp.armeria.common.HttpStatus;
-import io.garboard.core.membership.PeerUrls;
 import io.garboard.core.peer.wire.ManagedStatus;
 import io.garboard.proxy.http.HttpAnswers;
 import io.garboard.proxy.tls.PeerTls;

@@ -1,15 +1,14 @@
 package io.garboard.proxy.peer;
 
-import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.Timeout;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.resolver.HostsFileEntriesProvider;
 import java.io.StringReader;
 import java.net.InetAddress;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 class AddressNamesTest {
 
@@ -40,7 +39,8 @@ class AddressNamesTest {
     void aLookupThatHangsDelaysNoOther() {
         CompletableFuture<Boolean> hung = new CompletableFuture<>();
         try {
-            assertThat(AddressNames.anyOf(List.of(hung::join, () -> false, () -> true))).isTrue();
+            assertThat(AddressNames.anyOf(List.of(hung::join, () -> false, () -> true)))
+                    .isTrue();
         } finally {
             hung.complete(false);
         }

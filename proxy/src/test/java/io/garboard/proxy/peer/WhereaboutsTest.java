@@ -1,10 +1,10 @@
 package io.garboard.proxy.peer;
 
-import java.util.List;
-import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.garboard.proxy.peer.Whereabouts.Verdict;
+import java.util.List;
+import org.junit.jupiter.api.Test;
 
 class WhereaboutsTest {
 

@@ -1,13 +1,13 @@
 package io.garboard.core.backup;
 
-import java.util.ArrayList;
 import io.garboard.core.command.Command;
+import io.garboard.core.raft.LogPosition;
 import io.garboard.core.task.HeapShare;
 import java.io.IOException;
-import java.util.List;
-import io.garboard.core.raft.LogPosition;
-import org.jspecify.annotations.Nullable;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The end of a stopped etcd's log: what its database lacks. Entries that are not known to be committed count too, as they would for
@@ -43,7 +43,8 @@ final class EtcdLog implements EtcdWal.EntryConsumer {
             tailBytes += bytes(entry);
         }
         if (tailBytes > TAIL_BYTES_MAX) {
-            throw cannotApply(entry.index(), "the database lacks more than " + (TAIL_BYTES_MAX >> 20) + " MiB before it");
+            throw cannotApply(
+                    entry.index(), "the database lacks more than " + (TAIL_BYTES_MAX >> 20) + " MiB before it");
         }
     }
 
@@ -68,7 +69,8 @@ final class EtcdLog implements EtcdWal.EntryConsumer {
     /** The encoded commands that bring the database up to {@link #last}. {@link EtcdMembership} has the changes of members. */
     List<byte[]> commands() throws IOException {
         if (appliedIndex + tail.size() < last.index()) {
-            throw cannotApply(appliedIndex + 1, "the WAL lacks it or a later one, as after an interrupted snapshot transfer");
+            throw cannotApply(
+                    appliedIndex + 1, "the WAL lacks it or a later one, as after an interrupted snapshot transfer");
         }
         List<byte[]> commands = new ArrayList<>();
         for (EtcdWal.Entry entry : tail) {

@@ -1,20 +1,17 @@
 package io.garboard.core.backup;
 
-import java.util.ArrayList;
-import io.garboard.core.membership.ClusterMemberJson;
-import java.util.Collections;
-import java.util.HashMap;
-import java.util.Map;
-
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
 import io.garboard.core.cluster.ClusterMember;
+import io.garboard.core.membership.ClusterMemberJson;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HashSet;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.zip.CRC32C;
 
@@ -56,8 +53,7 @@ final class EtcdMembership {
         listed.forEach(member -> raft.described.put(member.id(), member));
         List<Path> snapshots = EtcdWal.files(directory.resolve("member").resolve("snap"), ".snap");
         boolean hasStart = snapshots.isEmpty() || raft.readSnapshot(snapshots.get(snapshots.size() - 1));
-        long commitIndex =
-                new EtcdWal(directory).read(hasStart ? raft.snapshotIndex : appliedIndex, raft::add);
+        long commitIndex = new EtcdWal(directory).read(hasStart ? raft.snapshotIndex : appliedIndex, raft::add);
         if (!hasStart || (raft.firstIndex != Long.MAX_VALUE && raft.firstIndex - 1 > raft.snapshotIndex)) {
             raft.learners.clear();
             listed.forEach(member -> raft.learners.put(member.id(), member.learner()));
@@ -105,7 +101,8 @@ final class EtcdMembership {
         }
         ClusterMember known = described.get(id);
         if (index > appliedIndex && (type == UPDATE) == (known != null)) {
-            ByteString json = ByteString.copyFromUtf8("[" + EtcdWal.bytes(change, 4).toStringUtf8() + "]");
+            ByteString json =
+                    ByteString.copyFromUtf8("[" + EtcdWal.bytes(change, 4).toStringUtf8() + "]");
             for (ClusterMember member : ClusterMemberJson.decodeList(json.toByteArray())) {
                 if (isFree(id, member.peerUrls())) {
                     described.put(id, known == null ? member : known.withPeerUrls(member.peerUrls()));

@@ -1,7 +1,10 @@
 package io.garboard.core.backup;
 
-import io.garboard.etcd.rpc.AlarmRequest;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
 import io.garboard.core.command.AuthChange;
+import io.garboard.core.command.Command;
+import io.garboard.etcd.rpc.AlarmRequest;
 import io.garboard.etcd.rpc.AuthDisableRequest;
 import io.garboard.etcd.rpc.AuthEnableRequest;
 import io.garboard.etcd.rpc.AuthRoleAddRequest;
@@ -13,21 +16,18 @@ import io.garboard.etcd.rpc.AuthUserChangePasswordRequest;
 import io.garboard.etcd.rpc.AuthUserDeleteRequest;
 import io.garboard.etcd.rpc.AuthUserGrantRoleRequest;
 import io.garboard.etcd.rpc.AuthUserRevokeRoleRequest;
-import java.util.Base64;
-import com.google.protobuf.ByteString;
-import io.garboard.core.command.Command;
 import io.garboard.etcd.rpc.CompactionRequest;
 import io.garboard.etcd.rpc.DeleteRangeRequest;
-import java.io.IOException;
 import io.garboard.etcd.rpc.LeaseCheckpointRequest;
 import io.garboard.etcd.rpc.LeaseGrantRequest;
 import io.garboard.etcd.rpc.LeaseRevokeRequest;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
 import io.garboard.etcd.rpc.PutRequest;
-import java.util.Set;
 import io.garboard.etcd.rpc.TxnRequest;
-import com.google.protobuf.UnknownFieldSet;
+import java.io.IOException;
+import java.util.Base64;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Translates the requests in etcd's log into commands that do the same.

@@ -1,15 +1,10 @@
 package io.garboard.core.backup;
 
-import java.util.zip.CRC32C;
-import com.google.protobuf.InvalidProtocolBufferException;
-import io.garboard.core.raft.LogPosition;
-import java.util.regex.Matcher;
-import org.jspecify.annotations.Nullable;
-import java.util.regex.Pattern;
-
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
+import io.garboard.core.raft.LogPosition;
 import io.garboard.core.wal.WalIdentity;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -18,7 +13,11 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads etcd's WAL. A record has 8 bytes of length (little-endian, the highest byte gives the padding) and a protobuf:
@@ -186,7 +185,10 @@ final class EtcdWal {
             state = state < 0 ? (state ^ CASTAGNOLI) << 1 | 1 : state << 1;
         }
         CRC32C crc = new CRC32C();
-        crc.update(ByteBuffer.allocate(Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN).putInt(~state).flip());
+        crc.update(ByteBuffer.allocate(Integer.BYTES)
+                .order(ByteOrder.LITTLE_ENDIAN)
+                .putInt(~state)
+                .flip());
         return crc;
     }
 

@@ -1,11 +1,10 @@
 package io.garboard.core.backup;
 
-import io.garboard.core.raft.LogPosition;
-
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.garboard.bolt.BoltFile;
 import io.garboard.core.cluster.ClusterMember;
+import io.garboard.core.raft.LogPosition;
 import io.garboard.core.wal.WalIdentity;
 import java.io.Closeable;
 import java.io.IOException;
@@ -92,8 +91,6 @@ public final class StoppedEtcd {
             return new Log(new EtcdWal(directory).identity(), members, log.last(), commands);
         }
     }
-
-    
 
     private static long applied(BoltFile database) throws IOException {
         long[] index = new long[1];

@@ -1,15 +1,10 @@
 package io.garboard.core.member;
 
-import io.garboard.core.peer.wire.ManagedStatus;
-
-import io.garboard.core.peer.wire.EtcdPosition;
-
-import io.garboard.core.member.bootstrap.SoleFounder;
-
 import com.google.protobuf.ByteString;
 import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.member.bootstrap.KnownHistory;
+import io.garboard.core.member.bootstrap.SoleFounder;
 import io.garboard.core.member.peers.PeerAddresses;
 import io.garboard.core.member.peers.PeerResponses;
 import io.garboard.core.member.services.MemberServices;
@@ -25,7 +20,9 @@ import io.garboard.core.peer.PeerHandler;
 import io.garboard.core.peer.PeerProgress;
 import io.garboard.core.peer.SnapshotHeader;
 import io.garboard.core.peer.SnapshotReceiver;
+import io.garboard.core.peer.wire.EtcdPosition;
 import io.garboard.core.peer.wire.LeaseRenewResponse;
+import io.garboard.core.peer.wire.ManagedStatus;
 import io.garboard.core.peer.wire.PeerEncryptionResponse;
 import io.garboard.core.peer.wire.PeerHashKvRequest;
 import io.garboard.core.peer.wire.PeerHashKvResponse;

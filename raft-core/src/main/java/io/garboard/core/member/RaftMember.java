@@ -1,7 +1,5 @@
 package io.garboard.core.member;
 
-import io.garboard.core.member.bootstrap.SoleFounder;
-
 import com.google.protobuf.ByteString;
 import io.garboard.core.apply.ReplicatedState;
 import io.garboard.core.compaction.AutoCompaction;
@@ -10,6 +8,7 @@ import io.garboard.core.member.bootstrap.Exclusion;
 import io.garboard.core.member.bootstrap.KnownHistory;
 import io.garboard.core.member.bootstrap.LogBootstrap;
 import io.garboard.core.member.bootstrap.MemberStorage;
+import io.garboard.core.member.bootstrap.SoleFounder;
 import io.garboard.core.member.monitors.AttributePublisher;
 import io.garboard.core.member.monitors.CorruptionMonitor;
 import io.garboard.core.member.monitors.PeriodicTasks;
@@ -182,7 +181,8 @@ public final class RaftMember implements Member, AutoCloseable {
         try {
             history = new KnownHistory(markers, state.members());
             history.record();
-            founder = new SoleFounder(markers, state.members(), self, () -> state.store().currentRevision() <= 1);
+            founder = new SoleFounder(
+                    markers, state.members(), self, () -> state.store().currentRevision() <= 1);
         } catch (IOException e) {
             closeAfter(e, state);
             throw e;
@@ -265,7 +265,10 @@ public final class RaftMember implements Member, AutoCloseable {
                 services,
                 addresses,
                 removal,
-                snapshots, history, founder, environment.commands().known(),
+                snapshots,
+                history,
+                founder,
+                environment.commands().known(),
                 environment.software());
         scrub = new EngineScrub(state.storage(), state.store().hasReadAllRows(), damage -> {
             engines.failed(damage);
@@ -300,8 +303,6 @@ public final class RaftMember implements Member, AutoCloseable {
                 state.store().keys(),
                 (nanoClock.getAsLong() - startNanos) / 1_000_000);
     }
-
-    
 
     private static void closeAfter(IOException failure, MemberState state) {
         try {

@@ -214,7 +214,8 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
             // First, so that whoever knows the members and can be elected has them all.
             for (byte[] command : commands) {
                 byte[] data = ProposalGroup.encodeCommand(command);
-                log.append(List.of(new Entry(log.lastIndex() + 1, RESTORED.term(), EntryType.NORMAL, data)), null, false);
+                log.append(
+                        List.of(new Entry(log.lastIndex() + 1, RESTORED.term(), EntryType.NORMAL, data)), null, false);
             }
             found(log, founding, RESTORED.term());
         }

@@ -1,9 +1,8 @@
 package io.garboard.core.peer;
 
-import io.garboard.core.peer.wire.ManagedStatus;
-
 import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.membership.HistoryOrigin;
+import io.garboard.core.peer.wire.ManagedStatus;
 import io.garboard.core.peer.wire.PeerRequest;
 import io.garboard.core.raft.Message;
 import java.util.List;

@@ -137,7 +137,8 @@ final class LeaderReconciler {
         for (ClusterMember each : seen.members) {
             if (member.connectedSinceNanos(each.id()) != 0) {
                 connected.add(each.id());
-            } else if (now - disconnectedNanos.getOrDefault(each.id(), now) >= (each.learner() ? LEARNER_GONE_NANOS : GONE_NANOS)) {
+            } else if (now - disconnectedNanos.getOrDefault(each.id(), now)
+                    >= (each.learner() ? LEARNER_GONE_NANOS : GONE_NANOS)) {
                 gone.add(each.id());
             }
         }

@@ -72,7 +72,10 @@ record MembershipPolicy(
         if (!external) {
             return named();
         }
-        return Stream.of(named().stream(), joinRequests.stream(), members.stream().map(MembershipPolicy::urls))
+        return Stream.of(
+                        named().stream(),
+                        joinRequests.stream(),
+                        members.stream().map(MembershipPolicy::urls))
                 .flatMap(urls -> urls)
                 .distinct()
                 .toList();

@@ -1,7 +1,6 @@
 package io.garboard.core.selfmanaged;
 
 import io.garboard.core.cluster.ClusterMember;
-
 import io.garboard.core.peer.wire.ManagedMember;
 import io.garboard.core.peer.wire.ManagedStatus;
 import java.util.Collections;
@@ -63,8 +62,8 @@ public record Survey(Map<List<String>, ManagedStatus> answers, Map<List<String>,
         return ManagedMember.newBuilder()
                 .setId(member.id())
                 .setName(member.name())
-.addAllPeerUrls(member.peerUrls())
-.setLearner(member.learner())
+                .addAllPeerUrls(member.peerUrls())
+                .setLearner(member.learner())
                 .setUnstarted(!member.isStarted())
                 .build();
     }

@@ -1,8 +1,7 @@
 package io.garboard.core.startup;
 
-import io.garboard.core.datadir.Name;
-
 import io.garboard.core.cluster.ClusterMember;
+import io.garboard.core.datadir.Name;
 import io.garboard.core.member.bootstrap.Exclusion;
 import io.garboard.core.member.state.ClusterSettings;
 import io.garboard.core.peer.PeerDirectory;

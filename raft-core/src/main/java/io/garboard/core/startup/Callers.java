@@ -1,19 +1,18 @@
 package io.garboard.core.startup;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.garboard.core.datadir.DataDir;
+import io.garboard.core.datadir.Name;
+import java.io.IOException;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
-
-import java.util.concurrent.ConcurrentHashMap;
-import io.garboard.core.datadir.DataDir;
-import java.io.IOException;
 import java.util.List;
 import java.util.Map;
-import io.garboard.core.datadir.Name;
 import java.util.Set;
-import java.util.stream.Stream;
 import java.util.TreeSet;
-import java.net.URLEncoder;
-import static java.nio.charset.StandardCharsets.UTF_8;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 
 /** The running members that have called a member which waits to start. They may be all that it knows of its cluster. */
 final class Callers {

@@ -1,16 +1,15 @@
 package io.garboard.core.startup;
 
-import io.garboard.core.selfmanaged.Backups;
-import io.garboard.core.selfmanaged.ClusterGoal;
-import java.util.List;
 import io.garboard.core.peer.wire.ManagedMember;
 import io.garboard.core.peer.wire.ManagedStatus;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
+import io.garboard.core.selfmanaged.Backups;
+import io.garboard.core.selfmanaged.ClusterGoal;
 import io.garboard.core.selfmanaged.Survey;
 import io.garboard.core.selfmanaged.Waiting;
-
 import io.garboard.core.selfmanaged.Waiting.Reason;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The part of {@link ClusterPolicy} for a member without usable data whose member list belongs to another tool. It cannot know who
@@ -24,7 +23,8 @@ record ExternalPolicy(ManagedStatus own, String finding, ClusterGoal goal, Peers
     @Nullable
     Step decide() {
         List<ManagedStatus> listing = outside.survey().where(peer -> seatIn(peer) != null);
-        List<ManagedMember> seats = listing.stream().map(this::seatIn).distinct().toList();
+        List<ManagedMember> seats =
+                listing.stream().map(this::seatIn).distinct().toList();
         // The tool waits for the id that it has added.
         if (seats.size() == 1
                 && seats.get(0).getUnstarted()
@@ -39,13 +39,20 @@ record ExternalPolicy(ManagedStatus own, String finding, ClusterGoal goal, Peers
 
     private @Nullable ManagedMember seatIn(ManagedStatus peer) {
         return peer.getMembersList().stream()
-                .filter(member -> member.getPeerUrlsList().stream().sorted().toList().equals(Survey.ownUrls(own)))
+                .filter(member ->
+                        member.getPeerUrlsList().stream().sorted().toList().equals(Survey.ownUrls(own)))
                 .findFirst()
                 .orElse(null);
     }
 
     private Step join(ManagedStatus leader) {
-        if (seatIn(leader) == null && !outside.wasMember()) {
+        ManagedMember seat = seatIn(leader);
+        if (seat != null && seat.getLearner() && !ClusterGoal.External.isReplacement(seat.getId())) {
+            return hold(
+                    Reason.UNUSABLE_DATA,
+                    "this learner has lost its data. Remove it (etcdctl member remove " + Long.toHexString(seat.getId())
+                            + "), and add it again");
+        } else if (seat == null && !outside.wasMember()) {
             return hold(
                     Reason.UNWANTED,
                     "the cluster has no member at this peer URL. Add it, with kubeadm join or etcdctl member add, or stop it");
@@ -67,7 +74,10 @@ record ExternalPolicy(ManagedStatus own, String finding, ClusterGoal goal, Peers
                     Reason.UNUSABLE_DATA,
                     "no other member answers, and this one cannot use its data. Start the others, or " + LIST_THEM
                             + " and set " + Waiting.RESTORE_SETTING + ". The cause: " + finding);
-        } else if (outside.wasMember() || !goal.mayFound() || !peers.answers().isEmpty()) {
+        } else if (outside.wasMember()
+                || !goal.mayFound()
+                || !peers.answers().isEmpty()
+                || !Objects.requireNonNull(goal.external()).peers().isEmpty()) {
             return hold(
                     Reason.NO_ANSWER,
                     "this member belongs to a cluster, and no member with data answers " + peers.errors()

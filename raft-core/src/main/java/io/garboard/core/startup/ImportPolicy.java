@@ -1,17 +1,16 @@
 package io.garboard.core.startup;
 
+import io.garboard.core.peer.wire.ManagedMember;
+import io.garboard.core.peer.wire.ManagedStatus;
+import io.garboard.core.peer.wire.ManagedStatus.State;
+import io.garboard.core.selfmanaged.Survey;
+import io.garboard.core.selfmanaged.Waiting;
+import io.garboard.core.selfmanaged.Waiting.Reason;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import io.garboard.core.peer.wire.ManagedMember;
-import io.garboard.core.peer.wire.ManagedStatus;
-import org.jspecify.annotations.Nullable;
 import java.util.stream.Stream;
-import io.garboard.core.selfmanaged.Survey;
-import io.garboard.core.selfmanaged.Waiting;
-
-import io.garboard.core.selfmanaged.Waiting.Reason;
-import io.garboard.core.peer.wire.ManagedStatus.State;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides what a member does with the data directory of an etcd member: import it, join the member that has imported, or wait. A pure
@@ -27,7 +26,6 @@ public record ImportPolicy(ManagedStatus own, Survey peers) {
 
     private static final String GO_BACK = "put etcd's image back here";
 
-    
     private static final Comparator<ManagedStatus> PROGRESS = Comparator.<ManagedStatus>comparingLong(
                     status -> status.getEtcdPosition().getTerm())
             .thenComparingLong(status -> status.getEtcdPosition().getIndex());
@@ -41,7 +39,10 @@ public record ImportPolicy(ManagedStatus own, Survey peers) {
         for (ManagedMember other : others(own).toList()) {
             ManagedStatus peer = answer(other);
             // One that has just joined knows no members yet.
-            if (peer != null && peer.getState() == State.RUNNING && peer.hasEtcdPosition() && peer.getMembersCount() > 0) {
+            if (peer != null
+                    && peer.getState() == State.RUNNING
+                    && peer.hasEtcdPosition()
+                    && peer.getMembersCount() > 0) {
                 return join(other, peer);
             }
         }
@@ -62,21 +63,26 @@ public record ImportPolicy(ManagedStatus own, Survey peers) {
         if (importer == null || !missing.isEmpty()) {
             return hold(
                     Reason.NO_ANSWER,
-                    "etcd's data is imported when every voter runs Garboard, and waits for " + String.join(", ", missing)
+                    "etcd's data is imported when every voter runs Garboard, and waits for "
+                            + String.join(", ", missing)
                             + ". Change their image too. To undo this, or to remove a member that is gone, " + GO_BACK);
         }
         return importer.getId() == own.getMemberId()
                 ? new Step.Import()
-                : hold(Reason.FORMING, name(importer) + " has the most of etcd's log, and imports it. See its log if this lasts");
+                : hold(
+                        Reason.FORMING,
+                        name(importer) + " has the most of etcd's log, and imports it. See its log if this lasts");
     }
 
     private Step join(ManagedMember member, ManagedStatus inviter) {
         String id = Long.toHexString(own.getMemberId());
-        String replace = "remove this member (etcdctl member remove " + id + "), add it again, and start it with an empty data directory";
+        String replace = "remove this member (etcdctl member remove " + id
+                + "), add it again, and start it with an empty data directory";
         if (PROGRESS.compare(own, inviter) > 0) {
             return hold(
                     Reason.SEVERAL_CLUSTERS,
-                    "etcd went on here after " + name(member) + " had imported it, so that import may lack writes. If it has"
+                    "etcd went on here after " + name(member)
+                            + " had imported it, so that import may lack writes. If it has"
                             + " never served, undo it there: see migration.md. Otherwise " + replace);
         }
         ManagedMember seat = inviter.getMembersList().stream()
@@ -84,13 +90,17 @@ public record ImportPolicy(ManagedStatus own, Survey peers) {
                 .findFirst()
                 .orElse(null);
         if (seat == null) {
-            return hold(Reason.UNWANTED, name(member) + " runs the imported cluster, which does not list this member. Add it, and"
-                    + " start it with an empty data directory");
+            return hold(
+                    Reason.UNWANTED,
+                    name(member) + " runs the imported cluster, which does not list this member. Add it, and"
+                            + " start it with an empty data directory");
         }
         return seat.getUnstarted()
                 ? new Step.Join(inviter, own.getMemberId())
-                : hold(Reason.UNUSABLE_DATA, "this member has run in the imported cluster, and has etcd's old files again. Put"
-                        + " Garboard's back, or " + replace);
+                : hold(
+                        Reason.UNUSABLE_DATA,
+                        "this member has run in the imported cluster, and has etcd's old files again. Put"
+                                + " Garboard's back, or " + replace);
     }
 
     /** Ties go to the lowest id. */

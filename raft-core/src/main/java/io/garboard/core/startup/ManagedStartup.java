@@ -20,11 +20,9 @@ import io.garboard.core.selfmanaged.WaitingLog;
 import io.garboard.core.wal.WalIdentity;
 import java.io.IOException;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -46,7 +44,6 @@ public final class ManagedStartup {
     /** A running member redials its peers every second. */
     public static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-    
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private final Startup startup;
@@ -191,9 +188,8 @@ public final class ManagedStartup {
                 status = own;
                 return null;
             } else if (step instanceof Step.Wait wait) {
-                // A follower that lags may still call a member that was removed.
-                if (goal.external() != null && (wait.joinable() || !policy.state().obsolete())) {
-                    callers.record();
+                if (goal.external() != null && survey != null) {
+                    recordCallers(policy, wait, survey);
                 }
                 await(own, wait.waiting(), wait.joinable());
                 return null;
@@ -233,6 +229,17 @@ public final class ManagedStartup {
                 startup.run(step, policy);
                 retryNanos = nanoClock.getAsLong() + RETRY_NANOS;
             }
+        }
+    }
+
+    private void recordCallers(StartPolicy policy, Step.Wait wait, Survey survey) throws IOException {
+        if (wait.joinable()) {
+            // The leader may remove the old id before its own call gets through.
+            survey.answers().keySet().forEach(urls -> callers.called(urls, nanoClock.getAsLong()));
+        }
+        // A follower that lags may still call a member that was removed.
+        if (wait.joinable() || !policy.state().obsolete()) {
+            callers.record();
         }
     }
 

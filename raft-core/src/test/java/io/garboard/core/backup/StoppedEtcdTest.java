@@ -1,10 +1,5 @@
 package io.garboard.core.backup;
 
-import java.util.ArrayList;
-import java.util.Arrays;
-import io.garboard.core.command.Command;
-import io.garboard.core.raft.LogPosition;
-
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -14,6 +9,8 @@ import com.google.protobuf.MessageLite;
 import com.google.protobuf.UnknownFieldSet;
 import io.garboard.bolt.BoltWriter;
 import io.garboard.core.cluster.ClusterMember;
+import io.garboard.core.command.Command;
+import io.garboard.core.raft.LogPosition;
 import io.garboard.core.row.Revision;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.CompactionRequest;
@@ -30,6 +27,8 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
@@ -261,7 +260,8 @@ class StoppedEtcdTest {
         assertThat(log().members()).map(ClusterMember::learner).containsExactly(false, false, true);
         change(13, ADD, 3);
         commit(13);
-        assertThat(log().members().get(2)).isEqualTo(new ClusterMember(3, "m", List.of("http://m:3"), List.of(), false));
+        assertThat(log().members().get(2))
+                .isEqualTo(new ClusterMember(3, "m", List.of("http://m:3"), List.of(), false));
     }
 
     @Test

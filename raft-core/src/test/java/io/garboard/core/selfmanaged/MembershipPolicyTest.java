@@ -73,7 +73,10 @@ class MembershipPolicyTest {
     private String decide(long caughtUpIndex) {
         MembershipPolicy.Step step = new MembershipPolicy(
                         answers.get(urls(1)),
-                        authenticated, external, joinRequests, members,
+                        authenticated,
+                        external,
+                        joinRequests,
+                        members,
                         connected,
                         gone,
                         backingOff,

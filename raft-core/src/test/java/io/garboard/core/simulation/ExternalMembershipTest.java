@@ -1,14 +1,15 @@
 package io.garboard.core.simulation;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.garboard.core.peer.wire.ManagedMember;
 import io.garboard.core.selfmanaged.ClusterGoal;
 import java.util.List;
-import java.util.stream.LongStream;
-import io.garboard.core.peer.wire.ManagedMember;
-import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import java.util.SplittableRandom;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Three members whose flags name only themselves, as kubeadm leaves them. Replay a failure with {@code -Dseed=N}. */
 class ExternalMembershipTest {
@@ -92,7 +93,8 @@ class ExternalMembershipTest {
             members.forEach(this::loseDisk);
             simulation.runFor(600 * SECOND);
             assertThat(simulation.counts).doesNotContainKey("automatic restores");
-            assertThat(members).allMatch(machine -> machine.life.waiting().text().contains("--cluster-file"));
+            assertThat(members)
+                    .allMatch(machine -> machine.life.waiting().text().contains("--cluster-file"));
             members.forEach(machine -> configure(machine, true));
         });
         assertThat(simulation.counts).containsEntry("automatic restores", 1).containsEntry("foundings", 1);

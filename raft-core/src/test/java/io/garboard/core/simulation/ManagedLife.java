@@ -3,7 +3,6 @@ package io.garboard.core.simulation;
 import io.garboard.core.apply.ApplyConfig;
 import io.garboard.core.auth.PlainPasswords;
 import io.garboard.core.compaction.AutoCompaction;
-import io.garboard.core.datadir.Name;
 import io.garboard.core.lease.LessorConfig;
 import io.garboard.core.member.RaftMember;
 import io.garboard.core.member.bootstrap.MemberStorage;

@@ -47,7 +47,9 @@ final class ManagedNetwork implements PeerNetwork {
                 if (other != null && life.member != null) {
                     other.contacted(List.of());
                 }
-                if (other != null && other.reconciler != null && !life.joinRequest().isEmpty()) {
+                if (other != null
+                        && other.reconciler != null
+                        && !life.joinRequest().isEmpty()) {
                     other.network.handler.joinRequested(life.joinRequest());
                 }
                 if (other != null && other.status() != null) {

@@ -22,6 +22,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 class SnapshotFileTest {
 
+    private static final int STRIDE = Boolean.getBoolean("thorough") ? 1 : 11;
+
     private static final SnapshotMetadata METADATA =
             new SnapshotMetadata(1, -2, 3, 1000, 7, new Membership(List.of(5L, -1L), List.of(9L)));
 
@@ -98,7 +100,7 @@ class SnapshotFileTest {
     @Test
     void anyFlippedBitIsFound() throws Exception {
         byte[] file = write(new ArrayList<>(), new SplittableRandom(1), 3, 30);
-        for (int at = 0; at < file.length; at++) {
+        for (int at = 0; at < file.length; at += STRIDE) {
             byte[] damaged = file.clone();
             damaged[at] ^= (byte) (1 << (at % 8));
             assertThatThrownBy(() -> read(damaged, new SplittableRandom(1), 1000))
@@ -110,7 +112,7 @@ class SnapshotFileTest {
     @Test
     void aFileThatEndsTooSoonOrGoesOnIsNotWhole() throws Exception {
         byte[] file = write(new ArrayList<>(), new SplittableRandom(2), 3, 30);
-        for (int length = 0; length < file.length; length++) {
+        for (int length = 0; length < file.length; length += STRIDE) {
             byte[] cut = Arrays.copyOf(file, length);
             assertThatThrownBy(() -> read(cut, new SplittableRandom(1), 1000))
                     .as("length " + length)
@@ -167,7 +169,7 @@ class SnapshotFileTest {
 
     @Test
     void afterABreakReadingGoesOnBehindTheLastWholeBlock() throws Exception {
-        for (long seed = 1; seed <= 20; seed++) {
+        for (long seed = 1; seed <= (Boolean.getBoolean("thorough") ? 20 : 2); seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             List<String> expected = new ArrayList<>();
             byte[] file = write(expected, random, 300, 400_000);

@@ -1,26 +1,26 @@
 package io.garboard.core.startup;
 
-import java.util.ArrayList;
-import io.garboard.core.selfmanaged.ClusterGoal;
-import java.util.HashMap;
-import java.util.HashSet;
-import java.util.stream.IntStream;
-import java.util.List;
-import io.garboard.core.raft.LogPosition;
-import io.garboard.core.peer.wire.ManagedMember;
-import io.garboard.core.peer.wire.ManagedStatus;
-import java.util.Map;
-import java.util.function.Predicate;
-import java.util.Set;
-import java.util.SplittableRandom;
-import java.util.stream.Stream;
-import io.garboard.core.selfmanaged.Survey;
-import org.junit.jupiter.api.Test;
-import java.util.TreeMap;
-import io.garboard.core.selfmanaged.Waiting;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.garboard.core.peer.wire.EtcdPosition;
+import io.garboard.core.peer.wire.ManagedMember;
+import io.garboard.core.peer.wire.ManagedStatus;
+import io.garboard.core.raft.LogPosition;
+import io.garboard.core.selfmanaged.ClusterGoal;
+import io.garboard.core.selfmanaged.Survey;
+import io.garboard.core.selfmanaged.Waiting;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 
 /**
  * Nodes change between etcd and Garboard at random, are killed, and act on stale answers, while the etcds elect leaders and replicate as
@@ -92,7 +92,8 @@ class ImportPolicyModelTest {
                 case 1 -> run(node, random.nextInt(3) > 0 ? node.program : Program.values()[random.nextInt(3)]);
                 case 2, 3 -> campaign(node);
                 case 4, 5 -> write(node);
-                case 6, 7, 8 -> nodes.stream().filter(other -> random.nextInt(4) > 0).forEach(other -> ask(node, other));
+                case 6, 7, 8 ->
+                    nodes.stream().filter(other -> random.nextInt(4) > 0).forEach(other -> ask(node, other));
                 default -> decide(node);
             }
             check();
@@ -130,12 +131,15 @@ class ImportPolicyModelTest {
     }
 
     private boolean isMajority(Predicate<Node> condition) {
-        List<Node> voters = nodes.stream().filter(node -> !node.member.getLearner()).toList();
+        List<Node> voters =
+                nodes.stream().filter(node -> !node.member.getLearner()).toList();
         return voters.stream().filter(condition).count() > voters.size() / 2;
     }
 
     private static LogPosition end(Node node) {
-        return new LogPosition(node.log.size(), node.log.isEmpty() ? 0 : node.log.get(node.log.size() - 1).term());
+        return new LogPosition(
+                node.log.size(),
+                node.log.isEmpty() ? 0 : node.log.get(node.log.size() - 1).term());
     }
 
     private void campaign(Node candidate) {
@@ -163,7 +167,8 @@ class ImportPolicyModelTest {
         if (!leader.leads) {
             return;
         }
-        leader.log = Stream.concat(leader.log.stream(), Stream.of(new Entry(leader.term, ++values))).toList();
+        leader.log = Stream.concat(leader.log.stream(), Stream.of(new Entry(leader.term, ++values)))
+                .toList();
         for (Node node : nodes) {
             if (node != leader && node.program == Program.ETCD && node.term <= leader.term && random.nextBoolean()) {
                 node.term = leader.term;
@@ -183,7 +188,9 @@ class ImportPolicyModelTest {
                 .setClusterId(7)
                 .setMemberId(node.member.getId())
                 .addAllMembers(nodes.stream()
-                        .map(each -> each.member.toBuilder().setUnstarted(each.importer == null).build())
+                        .map(each -> each.member.toBuilder()
+                                .setUnstarted(each.importer == null)
+                                .build())
                         .toList())
                 .setEtcdPosition(EtcdPosition.newBuilder().setTerm(end.term()).setIndex(end.index()))
                 .build();
@@ -212,7 +219,8 @@ class ImportPolicyModelTest {
     private void check() {
         for (Node importer : nodes) {
             if (isMajority(node -> node.importer == importer)) {
-                assertThat(importer.log.stream().limit(committed.size()).toList()).isEqualTo(committed);
+                assertThat(importer.log.stream().limit(committed.size()).toList())
+                        .isEqualTo(committed);
             }
         }
     }

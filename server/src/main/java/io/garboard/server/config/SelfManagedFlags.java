@@ -1,13 +1,12 @@
 package io.garboard.server.config;
 
-import java.nio.file.Files;
-
 import io.garboard.config.Times;
 import io.garboard.core.selfmanaged.ClusterGoal;
 import io.garboard.proxy.tls.PeerTlsConfig;
 import io.garboard.server.flags.Flag;
 import io.garboard.server.flags.FlagValues;
 import io.garboard.server.flags.ServerFlags;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -106,7 +105,8 @@ public final class SelfManagedFlags {
         if (!goal.authenticated()) {
             throw new ConfigException("--" + EXTERNAL + " needs https peer URLs and --peer-trusted-ca-file");
         } else if (goal.except(own.name()).size() == goal.members().size()) {
-            throw new ConfigException("--cluster-file " + file + " does not name " + own.name() + ": add it, or delete the file");
+            throw new ConfigException(
+                    "--cluster-file " + file + " does not name " + own.name() + ": add it, or delete the file");
         }
         List<List<String>> peers = own.members().entrySet().stream()
                 .filter(member -> !member.getKey().equals(own.name()))

@@ -1,22 +1,5 @@
 package io.garboard.server.wiring;
 
-import java.util.Comparator;
-import io.garboard.core.member.bootstrap.ImportMarker;
-import io.garboard.core.startup.ImportPolicy;
-import java.io.InterruptedIOException;
-import io.garboard.core.peer.wire.ManagedStatus;
-import io.garboard.core.wal.MarkerFiles;
-import io.garboard.proxy.peer.PeerSurveys;
-import io.garboard.core.selfmanaged.Reconciler;
-import java.security.SecureRandom;
-import io.garboard.core.startup.Step;
-import io.garboard.core.selfmanaged.Survey;
-import io.garboard.core.selfmanaged.Waiting;
-import io.garboard.core.selfmanaged.WaitingLog;
-import io.garboard.proxy.peer.WaitingPeerListener;
-
-import io.garboard.core.peer.wire.EtcdPosition;
-
 import io.garboard.core.backup.SavedState;
 import io.garboard.core.backup.StoppedEtcd;
 import io.garboard.core.cluster.ClusterMember;
@@ -24,9 +7,21 @@ import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.Engines;
 import io.garboard.core.datadir.Name;
 import io.garboard.core.datadir.Swap;
+import io.garboard.core.member.bootstrap.ImportMarker;
 import io.garboard.core.member.bootstrap.LogBootstrap;
+import io.garboard.core.peer.wire.EtcdPosition;
+import io.garboard.core.peer.wire.ManagedStatus;
+import io.garboard.core.selfmanaged.Reconciler;
+import io.garboard.core.selfmanaged.Survey;
+import io.garboard.core.selfmanaged.Waiting;
+import io.garboard.core.selfmanaged.WaitingLog;
+import io.garboard.core.startup.ImportPolicy;
+import io.garboard.core.startup.Step;
 import io.garboard.core.storage.VerifiedStorage;
+import io.garboard.core.wal.MarkerFiles;
 import io.garboard.core.wal.WalIdentity;
+import io.garboard.proxy.peer.PeerSurveys;
+import io.garboard.proxy.peer.WaitingPeerListener;
 import io.garboard.server.config.ServerConfig;
 import io.garboard.server.launch.DataDirectory;
 import io.garboard.server.launch.StagedMember;
@@ -34,8 +29,11 @@ import io.garboard.spi.storage.StateMachineStorage;
 import io.garboard.spi.storage.StorageException;
 import java.io.Closeable;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
@@ -97,6 +95,9 @@ final class EtcdImport {
             }
             // Now, while the other members still serve.
             Preflight.checkQuota(config, VerifiedStorage.rowBytes(summary.rows(), summary.valueBytes()));
+            try (StagedMember trial = StagedMember.beside(dir)) {
+                createBackend(engines, trial);
+            }
             try (WaitingPeerListener listener =
                     new WaitingPeerListener(config.proxy().peers(etcd.identity()), () -> own, urls -> {})) {
                 if (awaitTurn(own, listener) instanceof Step.Join join) {
@@ -109,7 +110,8 @@ final class EtcdImport {
     }
 
     private ManagedStatus status(StoppedEtcd.Log etcd) throws IOException {
-        if (etcd.members().stream().noneMatch(each -> each.id() == etcd.identity().memberId())) {
+        if (etcd.members().stream()
+                .noneMatch(each -> each.id() == etcd.identity().memberId())) {
             throw new IOException("the etcd in " + root
                     + " is not listed as a member in its own database, so its data may be stale:"
                     + " restore a snapshot of the cluster with garboard snapshot restore");
@@ -157,7 +159,10 @@ final class EtcdImport {
                     .toList();
             LogBootstrap.create(made.wal(), identity, founders, etcd.commands());
             commit(made, position);
-            LOG.info("imported etcd's data: revision={} laterRequests={}", revision, etcd.commands().size());
+            LOG.info(
+                    "imported etcd's data: revision={} laterRequests={}",
+                    revision,
+                    etcd.commands().size());
         }
     }
 
@@ -165,11 +170,16 @@ final class EtcdImport {
     private void join(Engines engines, WalIdentity identity, EtcdPosition position) throws IOException {
         try (StagedMember made = StagedMember.beside(dir)) {
             LOG.info("joining the imported cluster {}", Long.toHexString(identity.clusterId()));
-            // Tries the backend's options.
-            engines.open(made.storage()).close();
+            createBackend(engines, made);
             new MarkerFiles(dir.disk(), dir.path(Name.UNFINISHED)).remove(Name.NEW_HISTORY.text());
             LogBootstrap.createEmpty(made.wal(), identity);
             commit(made, position);
+        }
+    }
+
+    private static void createBackend(Engines engines, StagedMember made) throws IOException {
+        try {
+            engines.open(made.storage()).close();
         } catch (StorageException e) {
             throw new IOException(e.getMessage(), e);
         }

@@ -1,17 +1,8 @@
 package io.garboard.server.wiring;
 
 import io.garboard.core.cluster.ClusterMember;
-import java.util.Collections;
-import java.util.List;
-import io.garboard.core.member.MembershipControl;
-
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import io.garboard.core.startup.ManagedStartup;
-import io.garboard.proxy.tls.PeerTlsConfig;
-import java.util.concurrent.TimeUnit;
-
 import io.garboard.core.datadir.Name;
+import io.garboard.core.member.MembershipControl;
 import io.garboard.core.member.RaftMember;
 import io.garboard.core.member.bootstrap.Exclusion;
 import io.garboard.core.member.bootstrap.MemberStorage;
@@ -23,13 +14,16 @@ import io.garboard.core.node.FaultHandler;
 import io.garboard.core.peer.wire.ManagedStatus;
 import io.garboard.core.service.MemberSoftware;
 import io.garboard.core.startup.Bootstrap;
+import io.garboard.core.startup.ManagedStartup;
 import io.garboard.core.startup.Startup;
 import io.garboard.core.wal.WalIdentity;
 import io.garboard.proxy.WarmUp;
 import io.garboard.proxy.metrics.Durations.Kind;
 import io.garboard.proxy.metrics.MetricsRegistry;
 import io.garboard.proxy.peer.HttpPeerNetwork;
+import io.garboard.proxy.peer.PeerUrlFlags;
 import io.garboard.proxy.peer.RemoteMembers;
+import io.garboard.proxy.tls.PeerTlsConfig;
 import io.garboard.server.config.FeatureGates.Gate;
 import io.garboard.server.config.ServerConfig;
 import io.garboard.server.launch.DataDirectory;
@@ -40,8 +34,13 @@ import io.garboard.server.logging.ErrorText;
 import io.garboard.spi.storage.StateMachineStorageProvider;
 import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Opens the storage and the peer network, and starts a member on them. A failed attempt closes what it has opened. */
 record MemberStarter(
@@ -131,7 +130,15 @@ record MemberStarter(
                             bootstrapped.identity(),
                             bootstrapped.settings(),
                             data.dir().wal());
-            network = new HttpPeerNetwork(config.proxy().peers(bootstrapped.identity()), metrics.meters(), status, advertisedUrls());
+            network = new HttpPeerNetwork(
+                    config.proxy().peers(bootstrapped.identity()),
+                    metrics.meters(),
+                    status,
+                    new PeerUrlFlags(
+                            advertisedUrls(),
+                            config.initialCluster().members().values().stream()
+                                    .flatMap(List::stream)
+                                    .toList()));
         } catch (IOException | IllegalArgumentException e) {
             closeAfter(e, storage);
             throw failure(e);

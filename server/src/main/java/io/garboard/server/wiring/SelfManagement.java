@@ -1,10 +1,7 @@
 package io.garboard.server.wiring;
 
-import io.garboard.core.datadir.DataDir;
-
 import io.garboard.console.health.Problem;
 import io.garboard.console.health.ProblemCode;
-import io.garboard.core.datadir.Name;
 import io.garboard.core.member.state.RemovalListener;
 import io.garboard.core.peer.wire.ManagedStatus;
 import io.garboard.core.selfmanaged.Reconciler;

@@ -1,7 +1,5 @@
 package io.garboard.server.wiring;
 
-import java.util.function.Supplier;
-
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.Engines;
 import io.garboard.core.startup.EngineConversion;
@@ -25,6 +23,7 @@ import java.io.InterruptedIOException;
 import java.nio.file.FileSystemException;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -157,6 +157,7 @@ class ServerFlagsTest {
             "continue-from-id",
             "continue-from-member",
             "leave-file",
+            "external-membership",
             // Without a limit in etcd; see docs/compatibility.md.
             "max-concurrent-streams",
             // These three have defaults that do not fit a line or are not in every release.

@@ -1,13 +1,12 @@
 package io.garboard.core.member.bootstrap;
 
-import java.io.IOException;
-import io.garboard.core.wal.MarkerFiles;
-import java.util.regex.Matcher;
 import io.garboard.core.datadir.Name;
-import org.jspecify.annotations.Nullable;
-import java.util.regex.Pattern;
-
 import io.garboard.core.peer.wire.EtcdPosition;
+import io.garboard.core.wal.MarkerFiles;
+import java.io.IOException;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** Records beside the WAL up to where etcd's log was imported, for the members that still have to join. */
 public final class ImportMarker {

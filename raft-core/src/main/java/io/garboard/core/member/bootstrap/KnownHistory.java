@@ -1,17 +1,15 @@
 package io.garboard.core.member.bootstrap;
 
-import org.jspecify.annotations.Nullable;
-
-import io.garboard.core.peer.wire.EtcdPosition;
-
 import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.datadir.Name;
 import io.garboard.core.membership.ClusterMembership;
 import io.garboard.core.membership.HistoryOrigin;
+import io.garboard.core.peer.wire.EtcdPosition;
 import io.garboard.core.wal.MarkerFiles;
 import java.io.IOException;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What the peer handshake relies on: where this history began, and which members have run. Both are replicated state, but a
@@ -35,7 +33,7 @@ public final class KnownHistory {
         this.markers = markers;
         this.cluster = cluster;
         imported = ImportMarker.read(markers);
-started.addAll(markers.suffixes(STARTED));
+        started.addAll(markers.suffixes(STARTED));
         origin = markers.suffixes(ORIGIN).stream()
                 .map(HistoryOrigin::parse)
                 .reduce(HistoryOrigin.UNKNOWN, HistoryOrigin::or);

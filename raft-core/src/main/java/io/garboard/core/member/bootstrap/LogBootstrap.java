@@ -43,8 +43,9 @@ public final class LogBootstrap {
     public static List<byte[]> founding(List<ClusterMember> founders) {
         return founders.stream()
                 .map(founder -> MembershipChange.newBuilder()
-                        .setKind(founder.learner() ? MembershipChange.Kind.ADD_LEARNER : MembershipChange.Kind.ADD_VOTER)
-.setMaxLearners(founder.learner() ? founders.size() : 0)
+                        .setKind(
+                                founder.learner() ? MembershipChange.Kind.ADD_LEARNER : MembershipChange.Kind.ADD_VOTER)
+                        .setMaxLearners(founder.learner() ? founders.size() : 0)
                         .setMemberId(founder.id())
                         .addAllPeerUrls(founder.peerUrls())
                         .build()

@@ -1,12 +1,12 @@
 package io.garboard.core.member.bootstrap;
 
-import java.util.function.BooleanSupplier;
 import io.garboard.core.cluster.ClusterMember;
+import io.garboard.core.datadir.Name;
 import io.garboard.core.membership.ClusterMembership;
+import io.garboard.core.wal.MarkerFiles;
 import java.io.IOException;
 import java.util.List;
-import io.garboard.core.wal.MarkerFiles;
-import io.garboard.core.datadir.Name;
+import java.util.function.BooleanSupplier;
 
 /**
  * Notices that a member has founded an empty cluster in place of the one that it belongs to. kubeadm lists only the node itself in
@@ -55,7 +55,7 @@ public final class SoleFounder {
                 && (hasRun || isEmpty.getAsBoolean())
                 && members.size() == 1
                 && members.get(0).id() == memberId
-                && members.get(0).peerUrls().stream().anyMatch(url -> url.replace(".:", ":")
-                        .equalsIgnoreCase("https://" + authority));
+                && members.get(0).peerUrls().stream()
+                        .anyMatch(url -> url.replace(".:", ":").equalsIgnoreCase("https://" + authority));
     }
 }

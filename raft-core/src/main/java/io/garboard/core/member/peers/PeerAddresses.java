@@ -1,8 +1,5 @@
 package io.garboard.core.member.peers;
 
-import java.util.LinkedHashSet;
-import java.util.Set;
-
 import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.member.state.ClusterSettings;
 import io.garboard.core.membership.ClusterMembership;
@@ -10,8 +7,10 @@ import io.garboard.core.peer.PeerAddress;
 import io.garboard.core.peer.PeerNetwork;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**

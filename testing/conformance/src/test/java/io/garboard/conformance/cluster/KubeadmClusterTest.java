@@ -1,18 +1,19 @@
 package io.garboard.conformance.cluster;
 
-import java.util.ArrayList;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.garboard.conformance.harness.Await;
-import org.junit.jupiter.api.BeforeEach;
-import java.util.stream.Collectors;
-import java.nio.file.Files;
-import java.io.IOException;
-import java.util.List;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.SplittableRandom;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
 
 /** Three members with the flags and the membership calls of kubeadm, without kubelets. */
 @Tag("conformance")
@@ -56,7 +57,8 @@ class KubeadmClusterTest extends SelfManagedMembers {
     private void join(ServerProcess member, List<ServerProcess> cluster) throws Exception {
         String[] added = {""};
         Await.until(PATIENCE, () -> added[0] + logs(), () -> {
-            added[0] = ctl(members.get(0), "member add " + name(member) + " --learner --peer-urls=" + peerUrl(member)).err();
+            added[0] = ctl(members.get(0), "member add " + name(member) + " --learner --peer-urls=" + peerUrl(member))
+                    .err();
             return idOf(member) != null;
         });
         String id = idOf(member);
@@ -65,7 +67,10 @@ class KubeadmClusterTest extends SelfManagedMembers {
                 cluster.stream().map(each -> name(each) + "=" + peerUrl(each)).collect(Collectors.joining(",")),
                 "existing");
         awaitMember(member, ", started, ");
-        assertThat(lineOf(member)).as("the promotion is kubeadm's").startsWith(id).endsWith("true");
+        assertThat(lineOf(member))
+                .as("the promotion is kubeadm's")
+                .startsWith(id)
+                .endsWith("true");
         Await.until(PATIENCE, this::logs, () -> {
             ctl(members.get(0), "member promote " + id);
             return lineOf(member).endsWith("false");
@@ -78,7 +83,9 @@ class KubeadmClusterTest extends SelfManagedMembers {
                 .filter(each -> each != member && each.isRunning())
                 .findFirst()
                 .orElseThrow();
-        return ctl(other, "member list").out().lines()
+        return ctl(other, "member list")
+                .out()
+                .lines()
                 .filter(line -> line.contains(peerUrl(member) + ","))
                 .findFirst()
                 .orElse("");
@@ -133,7 +140,8 @@ class KubeadmClusterTest extends SelfManagedMembers {
         }
         assertThat(logs()).containsOnlyOnce("imported etcd's data");
         Await.until(PATIENCE, this::logs, () -> ctl(first, "member list").out().equals(before));
-        assertThat(members).allMatch(member -> Files.exists(member.dataDirectory().resolve("etcd-before-import/snap/db")));
+        assertThat(members)
+                .allMatch(member -> Files.exists(member.dataDirectory().resolve("etcd-before-import/snap/db")));
         changeImage(members.get(2), ServerKind.ETCD);
         assertThat(members.get(2).awaitEnd()).as("etcd on Garboard's files").isPositive();
     }
@@ -185,8 +193,11 @@ class KubeadmClusterTest extends SelfManagedMembers {
 
         // kubeadm reset, whose kubelet restarts the member once more.
         ServerProcess last = members.get(2);
-        Await.until(PATIENCE, this::logs, () -> idOf(last) == null
-                || ctl(first, "member remove " + idOf(last)).exitCode() == 0);
+        Await.until(
+                PATIENCE,
+                this::logs,
+                () -> idOf(last) == null
+                        || ctl(first, "member remove " + idOf(last)).exitCode() == 0);
         assertThat(last.awaitEnd()).isEqualTo(75);
         start(last, list(), "existing");
         awaitReadyz(last, "the cluster has no member at this peer URL");

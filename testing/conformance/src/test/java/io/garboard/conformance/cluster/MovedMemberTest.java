@@ -1,18 +1,19 @@
 package io.garboard.conformance.cluster;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.garboard.conformance.harness.Await;
 import io.garboard.conformance.harness.ClusterProcesses;
-import java.time.Duration;
 import io.garboard.conformance.harness.Etcdctl;
-import java.io.IOException;
-import java.util.List;
-import java.util.Map;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
 
 @Tag("conformance")
 class MovedMemberTest {
@@ -24,9 +25,9 @@ class MovedMemberTest {
     }
 
     private static void startAt(ServerProcess member, String url, String... more) throws IOException {
-        member.startWithoutWaiting(
-                Stream.concat(Stream.of("--listen-peer-urls=" + url, "--initial-advertise-peer-urls=" + url), Stream.of(more))
-                        .toArray(String[]::new));
+        member.startWithoutWaiting(Stream.concat(
+                        Stream.of("--listen-peer-urls=" + url, "--initial-advertise-peer-urls=" + url), Stream.of(more))
+                .toArray(String[]::new));
     }
 
     private static void put(ServerProcess member) throws Exception {
@@ -40,7 +41,11 @@ class MovedMemberTest {
                 ServerProcess clone = ServerProcess.prepare(ServerKind.GARBOARD_LMDB)) {
             ServerProcess moved = cluster.member(3);
             moved.stop();
-            assertThat(new ProcessBuilder("cp", "-a", moved.dataDirectory().toString(), clone.dataDirectory().toString())
+            assertThat(new ProcessBuilder(
+                                    "cp",
+                                    "-a",
+                                    moved.dataDirectory().toString(),
+                                    clone.dataDirectory().toString())
                             .start()
                             .waitFor())
                     .isZero();
@@ -56,6 +61,23 @@ class MovedMemberTest {
         }
     }
 
+    /** It could be a copy, whose original forms a quorum with the member that seems to be down. */
+    @Test
+    void aMovedMemberCompletesAQuorumOnlyIfTheFlagsNameItsAddress() throws Exception {
+        try (ClusterProcesses cluster = ClusterProcesses.launch(ServerKind.GARBOARD_LMDB, 2)) {
+            ServerProcess stayed = cluster.member(1);
+            String url = newUrl();
+            cluster.member(2).stop();
+            startAt(cluster.member(2), url);
+            Await.until(
+                    PATIENCE, cluster::logTails, () -> cluster.member(2).log().contains("not ready to serve"));
+            assertThat(stayed.log()).doesNotContain(url);
+            stayed.stop();
+            stayed.startWithoutWaiting("--initial-cluster=m1=" + stayed.peerUrl() + ",m2=" + url);
+            put(cluster.member(2));
+        }
+    }
+
     @Test
     void allAddressesChange() throws Exception {
         try (ClusterProcesses cluster = ClusterProcesses.launch(ServerKind.GARBOARD_LMDB, 3)) {
@@ -63,7 +85,10 @@ class MovedMemberTest {
             List<String> urls = List.of(newUrl(), newUrl(), newUrl());
             cluster.members().forEach(ServerProcess::stop);
             for (int i = 0; i < 3; i++) {
-                startAt(cluster.member(i + 1), urls.get(i), "--initial-cluster=m1=%s,m2=%s,m3=%s".formatted(urls.toArray()));
+                startAt(
+                        cluster.member(i + 1),
+                        urls.get(i),
+                        "--initial-cluster=m1=%s,m2=%s,m3=%s".formatted(urls.toArray()));
             }
             for (ServerProcess member : cluster.members()) {
                 put(member);

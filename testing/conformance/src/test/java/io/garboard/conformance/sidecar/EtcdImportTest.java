@@ -1,7 +1,5 @@
 package io.garboard.conformance.sidecar;
 
-import io.garboard.conformance.harness.Etcdctl;
-
 import static io.garboard.conformance.harness.ServerKind.ETCD;
 import static io.garboard.conformance.harness.ServerKind.GARBOARD_LMDB;
 import static io.garboard.conformance.sidecar.MemberState.refusal;
@@ -10,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.garboard.conformance.harness.ClusterProcesses;
+import io.garboard.conformance.harness.Etcdctl;
 import io.garboard.conformance.harness.ServerProcess;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -84,14 +83,17 @@ class EtcdImportTest {
                 MemberState.etcdctl(server, command);
             }
             Etcdctl etcdctl = new Etcdctl(server.endpoint());
-            assertThat(etcdctl.run("--user=alice:pw", "put", "secrets/denied", "1").err()).contains("permission denied");
+            assertThat(etcdctl.run("--user=alice:pw", "put", "secrets/denied", "1")
+                            .err())
+                    .contains("permission denied");
             List<String> before = MemberState.of(server);
             server.kill();
 
             start(server, null);
             assertThat(server.log()).containsPattern("laterRequests=[1-9]");
             assertThat(MemberState.of(server)).isEqualTo(before);
-            assertThat(etcdctl.insist("--user=alice:pw", "get", "secrets/last").out()).contains("acknowledged");
+            assertThat(etcdctl.insist("--user=alice:pw", "get", "secrets/last").out())
+                    .contains("acknowledged");
         }
     }
 
@@ -125,7 +127,6 @@ class EtcdImportTest {
         try (ClusterProcesses etcd = ClusterProcesses.launch(ETCD, 2)) {
             assertThat(refusal(etcd.newcomer(GARBOARD_LMDB, List.copyOf(etcd.members())), null))
                     .contains("cannot mix", "garboard migrate");
-            
         }
     }
 }
