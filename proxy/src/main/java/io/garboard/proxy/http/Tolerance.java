@@ -6,6 +6,6 @@ public interface Tolerance {
 
     Tolerance NONE = strict -> false;
 
-    /** @param strict whether the request has the parameter {@code strict} */
+    /** Decides for a request with or without the parameter {@code strict}. */
     boolean passes(boolean strict);
 }

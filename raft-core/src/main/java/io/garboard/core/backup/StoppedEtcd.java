@@ -82,7 +82,7 @@ public final class StoppedEtcd {
         return new SavedState(directory, BoltFile.open(databaseIn(directory)));
     }
 
-    /** @throws IOException if an entry cannot be applied */
+    /** Reads the WAL, and fails if an entry that the database lacks cannot be applied. */
     public static Log log(Path directory) throws IOException {
         try (SavedState state = open(directory)) {
             EtcdLog log = EtcdLog.read(directory, state.appliedIndex());

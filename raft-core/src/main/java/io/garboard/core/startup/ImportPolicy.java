@@ -53,7 +53,8 @@ public record ImportPolicy(ManagedStatus own, Survey peers) {
             ManagedStatus peer = voter.getId() == own.getMemberId() ? own : answer(voter);
             if (voter.getLearner()) {
                 continue;
-            } else if (peer == null || peer.getState() != State.ETCD) {
+            }
+            if (peer == null || peer.getState() != State.ETCD) {
                 missing.add(name(voter) + " (" + why(voter) + ")");
             } else if (importer == null || isAhead(peer, best)) {
                 importer = voter;

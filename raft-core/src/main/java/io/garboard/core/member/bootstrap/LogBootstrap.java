@@ -105,7 +105,7 @@ public final class LogBootstrap {
         begin(engine, 0);
     }
 
-    /** @param salt tells apart histories that begin with the same rows, but with other entries */
+    /** The same with a salt, which tells apart histories that begin with the same rows but with other entries. */
     public static void begin(StateMachineStorage engine, long salt) throws StorageException {
         WriteBatch batch = new WriteBatch();
         try (ReadView view = engine.openReadView()) {

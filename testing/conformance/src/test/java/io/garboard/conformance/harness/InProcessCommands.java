@@ -17,7 +17,7 @@ import java.util.concurrent.TimeoutException;
 
 /**
  * Runs {@code garboard}'s commands in this JVM, which saves each a start. The server's jar has a class loader of its own, since the
- * tests' clients need other versions of its libraries. Thread-safe.
+ * tests' class path has other libraries in front of its own. Thread-safe.
  */
 final class InProcessCommands {
 
