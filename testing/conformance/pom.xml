@@ -103,7 +103,7 @@
         <configuration>
           <excludedGroups>${conformance.excluded}</excludedGroups>
           <!-- Most of the time goes into waiting for servers to start, to end and to make up their minds. -->
-          <forkCount>4</forkCount>
+          <forkCount>3</forkCount>
           <systemPropertyVariables>
             <!-- Each test client puts its key into a key store in memory, at 10,000 rounds of PBKDF2 by default. -->
             <keystore.pkcs12.keyPbeIterationCount>1</keystore.pkcs12.keyPbeIterationCount>

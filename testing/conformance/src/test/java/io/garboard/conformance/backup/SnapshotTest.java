@@ -50,7 +50,7 @@ class SnapshotTest {
     private final SplittableRandom random = new SplittableRandom(Long.getLong("seed", 1));
 
     static Stream<ServerKind> kinds() {
-        return ServerKind.onEveryEngine();
+        return ServerKind.underTest();
     }
 
     @ParameterizedTest

@@ -43,8 +43,10 @@ class UndeleteTest {
         List<String> command = new ArrayList<>(GarboardCommand.withOptions(List.of("-Xmx56m")));
         command.addAll(List.of(arguments));
         command.addAll(flags);
-        Process process = new ProcessBuilder(command)
-                .redirectErrorStream(true)
+        ProcessBuilder builder = new ProcessBuilder(command);
+        // A cold JVM on a busy machine takes longer than the default to connect and log in.
+        builder.environment().put("ETCDCTL_DIAL_TIMEOUT", "60s");
+        Process process = builder.redirectErrorStream(true)
                 .redirectOutput(directory.resolve("out").toFile())
                 .start();
         process.getOutputStream().close();

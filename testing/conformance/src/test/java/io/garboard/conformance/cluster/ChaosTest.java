@@ -1,6 +1,5 @@
 package io.garboard.conformance.cluster;
 
-import io.garboard.conformance.harness.BusyServers;
 import io.garboard.conformance.harness.ServerKind;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -8,7 +7,6 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
  * Members of a cluster die, stand still and lose each other under load: no acknowledged write may be lost, no read stale,
@@ -16,7 +14,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * lets two of five suffer at a time.
  */
 @Tag("conformance")
-@ExtendWith(BusyServers.class)
 class ChaosTest {
 
     /** They concern a follower alone, so that any of them may come on top of any fault. */

@@ -176,7 +176,9 @@ class KubeadmClusterTest extends SelfManagedMembers {
         assertThat(keys(first)).containsExactly("k-stray");
     }
 
+    /** {@code ExternalMembershipTest} covers this in the gate. */
     @Test
+    @Tag("slow")
     void withOurSettingsDisksAreReplacedAndKubeadmKeepsTheList() throws Exception {
         members.forEach(member -> member.become(ServerKind.GARBOARD_LMDB));
         useBackups();

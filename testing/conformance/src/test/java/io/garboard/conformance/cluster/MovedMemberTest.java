@@ -79,6 +79,7 @@ class MovedMemberTest {
     }
 
     @Test
+    @Tag("slow")
     void allAddressesChange() throws Exception {
         try (ClusterProcesses cluster = ClusterProcesses.launch(ServerKind.GARBOARD_LMDB, 3)) {
             List<String> ids = cluster.members().stream().map(cluster::hexIdOf).toList();

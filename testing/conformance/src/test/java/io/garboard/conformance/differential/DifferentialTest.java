@@ -1,6 +1,5 @@
 package io.garboard.conformance.differential;
 
-import io.garboard.conformance.harness.BusyServers;
 import io.garboard.conformance.harness.EncryptionFiles;
 import io.garboard.conformance.harness.Insist;
 import io.garboard.conformance.harness.ServerKind;
@@ -10,7 +9,6 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -21,7 +19,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  * replays one, {@code -Doperations=N} sets the length, {@code -Dsut=…} chooses the servers.
  */
 @Tag("conformance")
-@ExtendWith(BusyServers.class)
 class DifferentialTest {
     private static final int DEFAULT_SEEDS = 1;
     private static final int DEFAULT_OPERATIONS = 4_000;

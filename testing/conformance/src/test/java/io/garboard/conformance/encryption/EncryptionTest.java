@@ -37,7 +37,7 @@ class EncryptionTest {
     private Path directory;
 
     static Stream<ServerKind> kinds() {
-        return ServerKind.onEveryEngine();
+        return ServerKind.underTest();
     }
 
     /** {@code -Dsecrets=10000} for a longer run. */

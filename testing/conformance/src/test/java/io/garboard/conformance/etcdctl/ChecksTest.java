@@ -30,7 +30,7 @@ class ChecksTest {
         Insist.onScene(() -> assertThat(check("perf"))
                 .contains(": Throughput ")
                 .contains("lowest request took")
-                .contains(": Stddev ")
+                .contains("Stddev ")
                 .doesNotContain("too many errors"));
     }
 

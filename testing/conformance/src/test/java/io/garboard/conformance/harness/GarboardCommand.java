@@ -28,6 +28,10 @@ public final class GarboardCommand {
         ClassCosts.JVM_STARTS.increment();
         if (!BusyServers.useC2()) {
             options.add("-XX:TieredStopAtLevel=1");
+            String archive = System.getProperty("archive");
+            if (archive != null) {
+                options.add("-XX:SharedArchiveFile=" + archive);
+            }
         }
         options.addAll(configured(""));
         String launcher = Binaries.launcher().orElseThrow().toString();

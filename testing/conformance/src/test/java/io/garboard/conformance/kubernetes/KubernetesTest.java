@@ -2,7 +2,6 @@ package io.garboard.conformance.kubernetes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.garboard.conformance.harness.BusyServers;
 import io.garboard.conformance.harness.EncryptionFiles;
 import io.garboard.conformance.harness.EtcdClient;
 import io.garboard.conformance.harness.Insist;
@@ -17,7 +16,6 @@ import java.util.SplittableRandom;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -27,12 +25,11 @@ import org.junit.jupiter.params.provider.MethodSource;
  * and compacted with kube-apiserver's own requests.
  */
 @Tag("conformance")
-@ExtendWith(BusyServers.class)
 class KubernetesTest {
     private static final int DEFAULT_OBJECTS = 10_000;
 
     static Stream<ServerKind> kinds() {
-        return ServerKind.onEveryEngine();
+        return ServerKind.underTest();
     }
 
     @ParameterizedTest

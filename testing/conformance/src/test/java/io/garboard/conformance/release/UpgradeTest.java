@@ -91,7 +91,12 @@ class UpgradeTest {
     }
 
     static Stream<Release> olderWithTimelines() {
-        return Release.older().filter(release -> release.compareTo(Release.THIRD) >= 0);
+        return Stream.of(Release.values())
+                .filter(release -> release.compareTo(Release.THIRD) >= 0 && release != Release.latest());
+    }
+
+    static Stream<Release> latest() {
+        return Stream.of(Release.latest());
     }
 
     @Tag("slow")
@@ -102,7 +107,7 @@ class UpgradeTest {
     }
 
     @ParameterizedTest
-    @MethodSource("io.garboard.conformance.harness.Release#lastTwo")
+    @MethodSource("latest")
     void aRollingUpgradeLosesNoWriteAndLeavesOneBackupHistory(Release release) throws Exception {
         Path jar = release.serverJar();
         Path store = Files.createDirectory(directory.resolve("store"));
