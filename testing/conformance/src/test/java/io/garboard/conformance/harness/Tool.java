@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /** A program that works on files and ends: {@code etcdutl}, and {@code garboard} with the same commands. */
 public enum Tool {
@@ -30,9 +31,10 @@ public enum Tool {
 
     /** Runs it, whatever comes of it. Garboard's commands run in this JVM, unless {@code -Dspawn=true} is set. */
     public Result run(String... arguments) throws IOException, InterruptedException {
-        // Undelete may ask on the standard input, which is Surefire's here.
-        boolean asks = List.of(arguments).contains("undelete");
-        if (this == GARBOARD && !asks && !Boolean.getBoolean("spawn")) {
+        // Undelete may ask on the standard input, which is Surefire's here. TLS changes settings of the whole JVM.
+        boolean needsProcess = Stream.of(arguments)
+                .anyMatch(each -> each.equals("undelete") || each.contains("https:") || each.startsWith("--cacert"));
+        if (this == GARBOARD && !needsProcess && !Boolean.getBoolean("spawn")) {
             return InProcessCommands.run(List.of(arguments), TIMEOUT_SECONDS);
         }
         // As the launcher runs commands in a small container. C2 would double the CPU of these short ones.
