@@ -77,7 +77,7 @@ final class ConsoleTest {
     private void showBeside(Release release, String expected) throws Exception {
         Path earlier = release.serverJar();
         String version = Tool.GARBOARD
-                .output("version")
+                .output("--version")
                 .lines()
                 .findFirst()
                 .orElseThrow()

@@ -32,8 +32,12 @@ public enum Tool {
     /** Runs it, whatever comes of it. Garboard's commands run in this JVM, unless {@code -Dspawn=true} is set. */
     public Result run(String... arguments) throws IOException, InterruptedException {
         // Undelete may ask on the standard input, which is Surefire's here. TLS changes settings of the whole JVM.
+        // The version is the package's.
         boolean needsProcess = Stream.of(arguments)
-                .anyMatch(each -> each.equals("undelete") || each.contains("https:") || each.startsWith("--cacert"));
+                .anyMatch(each -> each.equals("undelete")
+                        || each.equals("--version")
+                        || each.contains("https:")
+                        || each.startsWith("--cacert"));
         if (this == GARBOARD && !needsProcess && !Boolean.getBoolean("spawn")) {
             return InProcessCommands.run(List.of(arguments), TIMEOUT_SECONDS);
         }
