@@ -1,12 +1,18 @@
 package io.garboard.conformance.cluster;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.garboard.conformance.harness.Await;
+import io.garboard.conformance.harness.EncryptionFiles;
+import io.garboard.conformance.harness.EtcdClient;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
+import io.garboard.conformance.harness.Tool;
+import io.garboard.etcd.rpc.StatusRequest;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -19,7 +25,7 @@ import org.junit.jupiter.api.Test;
 @Tag("conformance")
 class KubeadmClusterTest extends SelfManagedMembers {
 
-    private static final List<String> OUR_SETTINGS = List.of("--self-managed", "--external-membership");
+    private static final String SECRET = "correct-horse-battery";
 
     @BeforeEach
     void prepareNodes() throws Exception {
@@ -113,8 +119,98 @@ class KubeadmClusterTest extends SelfManagedMembers {
         member.deleteData();
     }
 
+    /** The steps of docs/kubeadm.md. {@code testing/kubelet/kubeadm-cluster} runs its commands. */
     @Test
-    void threeEtcdsChangeTheirImageUnderLoad() throws Exception {
+    void aClusterMovesInRepairsItselfAndGoesBackToEtcd() throws Exception {
+        List<String> etcdFlags = List.copyOf(flags);
+        changeImagesUnderLoad();
+        ServerProcess first = members.get(0);
+        ctl(first, "put k " + SECRET);
+
+        EncryptionFiles encryption = new EncryptionFiles(directory);
+        encryption.configure(List.of("k"));
+        flags.add(encryption.flag());
+        useOurSettings();
+        // As kubeadm upgrade does.
+        for (ServerProcess member : members) {
+            member.stop();
+            start(member);
+            member.awaitReady();
+        }
+        awaitVoters(3);
+
+        loseDisk(first);
+        start(first);
+        awaitVoters(3);
+        assertThat(keys(first)).containsExactly("k");
+
+        resetAndJoin(members.get(2));
+        goBackInTime();
+
+        Path saved = directory.resolve("saved.db");
+        Path plain = directory.resolve("plain.db");
+        ctl(first, "snapshot save " + saved);
+        assertThat(Files.readString(saved, ISO_8859_1)).doesNotContain(SECRET);
+        Tool.GARBOARD.output("snapshot", "decrypt", saved.toString(), plain.toString(), encryption.flag());
+        flags.retainAll(etcdFlags);
+        members.forEach(ServerProcess::kill);
+        for (ServerProcess member : members) {
+            member.deleteData();
+            Tool.ETCDUTL.output(
+                    "snapshot",
+                    "restore",
+                    plain.toString(),
+                    "--data-dir=" + member.dataDirectory(),
+                    "--name=" + name(member),
+                    "--initial-advertise-peer-urls=" + peerUrl(member),
+                    "--initial-cluster=" + list());
+            changeImage(member, ServerKind.ETCD);
+        }
+        members.forEach(ServerProcess::awaitReady);
+        assertThat(ctl(first, "get --prefix k --print-value-only").out()).isEqualTo(SECRET + "\n");
+    }
+
+    private void useOurSettings() throws IOException {
+        useBackups();
+        flags.addAll(List.of(
+                "--self-managed", "--external-membership", "--cluster-file=" + directory.resolve("cluster.yaml")));
+    }
+
+    /** kubeadm reset removes the member, and its kubelet restarts it once more. */
+    private void resetAndJoin(ServerProcess member) throws Exception {
+        Await.until(
+                PATIENCE,
+                this::logs,
+                () -> idOf(member) == null
+                        || ctl(members.get(0), "member remove " + idOf(member)).exitCode() == 0);
+        assertThat(member.awaitEnd()).isEqualTo(75);
+        start(member, list(), "existing");
+        awaitReadyz(member, "the cluster has no member at this peer URL");
+        loseDisk(member);
+        join(member, members);
+    }
+
+    private void goBackInTime() throws Exception {
+        long revision;
+        try (EtcdClient client = members.get(0).connect()) {
+            revision = client.maintenance()
+                    .status(StatusRequest.getDefaultInstance())
+                    .getHeader()
+                    .getRevision();
+        }
+        awaitBackup();
+        ctl(members.get(0), "put k-mistake 1");
+        configure("restore: {id: back, to-revision: " + revision + "}");
+        Await.until(PATIENCE, this::logs, () -> members.stream().noneMatch(ServerProcess::isRunning));
+        for (ServerProcess member : members) {
+            start(member);
+        }
+        awaitVoters(3);
+        Files.delete(clusterFile);
+        assertThat(keys(members.get(2))).containsExactly("k");
+    }
+
+    private void changeImagesUnderLoad() throws Exception {
         flags.add("--backend-batch-interval=1h");
         init();
         String before = ctl(members.get(0), "member list").out();
@@ -144,6 +240,9 @@ class KubeadmClusterTest extends SelfManagedMembers {
                 .allMatch(member -> Files.exists(member.dataDirectory().resolve("etcd-before-import/snap/db")));
         changeImage(members.get(2), ServerKind.ETCD);
         assertThat(members.get(2).awaitEnd()).as("etcd on Garboard's files").isPositive();
+        members.get(2).become(ServerKind.GARBOARD_LMDB);
+        start(members.get(2));
+        members.get(2).awaitReady();
     }
 
     @Test
@@ -179,33 +278,11 @@ class KubeadmClusterTest extends SelfManagedMembers {
     /** {@code ExternalMembershipTest} covers this in the gate. */
     @Test
     @Tag("slow")
-    void withOurSettingsDisksAreReplacedAndKubeadmKeepsTheList() throws Exception {
+    void afterAllDisksAreLostTheMembersWaitForAClusterFile() throws Exception {
         members.forEach(member -> member.become(ServerKind.GARBOARD_LMDB));
-        useBackups();
-        flags.addAll(OUR_SETTINGS);
-        flags.add("--cluster-file=" + directory.resolve("cluster.yaml"));
+        useOurSettings();
         init();
-        ServerProcess first = members.get(0);
-        ctl(first, "put k 1");
-
-        loseDisk(first);
-        start(first);
-        awaitVoters(3);
-        assertThat(keys(first)).containsExactly("k");
-
-        // kubeadm reset, whose kubelet restarts the member once more.
-        ServerProcess last = members.get(2);
-        Await.until(
-                PATIENCE,
-                this::logs,
-                () -> idOf(last) == null
-                        || ctl(first, "member remove " + idOf(last)).exitCode() == 0);
-        assertThat(last.awaitEnd()).isEqualTo(75);
-        start(last, list(), "existing");
-        awaitReadyz(last, "the cluster has no member at this peer URL");
-        loseDisk(last);
-        join(last, members);
-
+        ctl(members.get(0), "put k 1");
         awaitBackup();
         members.forEach(ServerProcess::kill);
         for (ServerProcess member : members) {
@@ -215,6 +292,6 @@ class KubeadmClusterTest extends SelfManagedMembers {
         members.forEach(member -> awaitReadyz(member, "list every member"));
         configure("");
         awaitVoters(3);
-        assertThat(keys(last)).containsExactly("k");
+        assertThat(keys(members.get(2))).containsExactly("k");
     }
 }
