@@ -29,6 +29,10 @@ final class ConfigValues {
     /** Empty if the flag keeps its default. */
     static String text(String flag, Flag.Type type, Node value) {
         String text = text(value);
+        String number = asNumber(value, text);
+        if (isNumeric(type) || identifiesData(flag, number) || identifiesDecision(flag, number)) {
+            text = number;
+        }
         if (isNull(value) && !(OTHER_NULLS.contains(text) && identifiesData(flag, text))) {
             return "";
         }
@@ -54,8 +58,18 @@ final class ConfigValues {
         if (value.getTag().equals(Tag.NULL)) {
             return "null";
         }
-        String text = ((ScalarNode) value).getValue();
-        // A name or token of 1.10 is 1.1, and ids are computed from that.
+        return ((ScalarNode) value).getValue();
+    }
+
+    private static boolean isNumeric(Flag.Type type) {
+        return switch (type) {
+            case BOOL, INT, UINT, UINT32, DURATION -> true;
+            case STRING, STRINGS, REPEATED, URLS, REVISION -> false;
+        };
+    }
+
+    /** As etcd and released versions read it: a name or token of 1.10 is 1.1, and ids are computed from that. */
+    private static String asNumber(Node value, String text) {
         return value.getTag().equals(Tag.FLOAT) && text.matches("-?\\d+(\\.\\d*)?([eE][-+]?\\d+)?")
                 ? Double.toString(Double.parseDouble(text))
                 : text;
@@ -78,6 +92,12 @@ final class ConfigValues {
             case "data-dir", "wal-dir" -> Files.isDirectory(Path.of(text));
             default -> false;
         };
+    }
+
+    /** The member must match its {@code name}. Released versions recorded an id of 12e45678 as Infinity, and it must not act again. */
+    private static boolean identifiesDecision(String flag, String number) {
+        return flag.equals("continue-from-member")
+                || ((flag.equals("restore-id") || flag.equals("continue-from-id")) && number.endsWith("Infinity"));
     }
 
     private static String withUnit(String duration) {

@@ -217,6 +217,18 @@ class ConfigFileTest {
     }
 
     @Test
+    void textThatLooksLikeANumberStaysAsTyped() throws Exception {
+        FlagValues flags = values(
+                "{restore: {id: 12e45678, timeline: 12e45678}, backend-option: {version: 1.10}, data-dir: 1.10}");
+        assertThat(flags.string("restore-timeline")).isEqualTo("12e45678");
+        assertThat(flags.strings("backend-option")).containsExactly("version=1.10");
+        assertThat(flags.string("data-dir")).isEqualTo("1.10");
+        assertThat(flags.string("restore-id"))
+                .as("as releases have recorded it")
+                .isEqualTo("Infinity");
+    }
+
+    @Test
     void ignoredSettingsCauseWarnings() throws Exception {
         ServerConfig config = load("name: a\nname: b\n<<: {name: c}\nenable-pprof: true\nproxy: off\n---\nname: d");
         assertThat(config.core().name()).isEqualTo("b");
