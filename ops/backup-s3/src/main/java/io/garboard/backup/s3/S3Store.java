@@ -6,11 +6,13 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.file.NoSuchFileException;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Supplier;
 import software.amazon.awssdk.core.exception.ApiCallTimeoutException;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
+import software.amazon.awssdk.services.s3.model.S3Object;
 
 /** Objects whose keys are a prefix and the name. Any thread. */
 record S3Store(S3Client client, String bucket, String prefix) implements BackupStore {
@@ -52,17 +54,52 @@ record S3Store(S3Client client, String bucket, String prefix) implements BackupS
         }
     }
 
+    /**
+     * The prefix under which the objects are listed. Amazon keeps a leading slash. MinIO drops it from the key of every request but a
+     * listing, which shows in that an object listed without it is also found with it.
+     */
+    private String listedPrefix() throws IOException {
+        String bare = prefix.replaceFirst("^/+", "");
+        if (bare.equals(prefix) || firstKey(prefix).isPresent()) {
+            return prefix;
+        }
+        Optional<String> key = firstKey(bare);
+        if (key.isEmpty()) {
+            return prefix;
+        }
+        try {
+            open(key.get().substring(bare.length())).close();
+            return bare;
+        } catch (NoSuchFileException e) {
+            return prefix;
+        }
+    }
+
+    private Optional<String> firstKey(String under) throws IOException {
+        return call(
+                "its objects cannot be listed",
+                () ->
+                        client
+                                .listObjectsV2Paginator(request ->
+                                        request.bucket(bucket).prefix(under).maxKeys(1))
+                                .contents()
+                                .stream()
+                                .findFirst()
+                                .map(S3Object::key));
+    }
+
     @Override
     public List<StoredFile> list() throws IOException {
+        String listed = listedPrefix();
         return call(
                 "its objects cannot be listed",
                 () ->
                         client
                                 .listObjectsV2Paginator(
-                                        request -> request.bucket(bucket).prefix(prefix))
+                                        request -> request.bucket(bucket).prefix(listed))
                                 .contents()
                                 .stream()
-                                .map(object -> new StoredFile(object.key().substring(prefix.length()), object.size()))
+                                .map(object -> new StoredFile(object.key().substring(listed.length()), object.size()))
                                 .filter(file -> !file.name().contains("/"))
                                 .toList());
     }
@@ -73,12 +110,13 @@ record S3Store(S3Client client, String bucket, String prefix) implements BackupS
         if (bucket.endsWith("--x-s3")) {
             return BackupStore.super.listAfter(name);
         }
+        String listed = listedPrefix();
         return call("its objects cannot be listed", () -> {
             // A truncated response can be empty, as among the delete markers of a versioned bucket.
-            for (var response : client.listObjectsV2Paginator(
-                    request -> request.bucket(bucket).prefix(prefix).startAfter(name.isEmpty() ? null : key(name)))) {
+            for (var response : client.listObjectsV2Paginator(request ->
+                    request.bucket(bucket).prefix(listed).startAfter(name.isEmpty() ? null : listed + name))) {
                 List<StoredFile> files = response.contents().stream()
-                        .map(object -> new StoredFile(object.key().substring(prefix.length()), object.size()))
+                        .map(object -> new StoredFile(object.key().substring(listed.length()), object.size()))
                         // For servers that ignore start-after.
                         .filter(file -> file.name().compareTo(name) > 0)
                         .toList();

@@ -130,12 +130,34 @@ class LockedBucketTest extends BackupStoreTck {
 
     @Override
     protected BackupStore open() throws IOException {
+        return open(prefix);
+    }
+
+    /** MinIO drops the slash from keys, but not from a listing's prefix. */
+    @Test
+    void whatIsSavedUnderALeadingSlashIsListed() throws IOException {
+        try (BackupStore store = open("/" + prefix)) {
+            assertThat(store.list()).isEmpty();
+            for (String name : List.of("a", "b", "c")) {
+                try (NewFile file = store.create(name)) {
+                    file.commit();
+                }
+            }
+            store.delete("c");
+            assertThat(store.list()).extracting(BackupStore.StoredFile::name).containsExactly("a", "b");
+            assertThat(store.listAfter("a").files())
+                    .extracting(BackupStore.StoredFile::name)
+                    .containsExactly("b");
+        }
+    }
+
+    private static BackupStore open(String under) throws IOException {
         return new S3StoreProvider()
                 .open(Map.of(
                         "bucket",
                         BUCKET,
                         "prefix",
-                        prefix,
+                        under,
                         "endpoint",
                         endpoint.toString(),
                         "credentialsFile",
