@@ -3,12 +3,18 @@ package io.garboard.encryption.config;
 import io.garboard.spi.encryption.KeyEncryptionService;
 import io.garboard.spi.encryption.KeyServiceException;
 import io.garboard.spi.encryption.WrappedKey;
+import java.nio.charset.StandardCharsets;
+import java.security.SecureRandom;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 
 /** The key service that wraps, and earlier ones that only unwrap. Thread-safe. */
 public record KeyServices(Named current, List<Named> previous) implements AutoCloseable {
+
+    private static final int PROBE_BYTES = 32;
+    private static final byte[] PROBE_CONTEXT = "garboard-probe".getBytes(StandardCharsets.UTF_8);
+    private static final SecureRandom RANDOM = new SecureRandom();
 
     public record Named(String provider, KeyEncryptionService service) {
 
@@ -54,11 +60,18 @@ public record KeyServices(Named current, List<Named> previous) implements AutoCl
                                 + "'. Add that service to previousKeyServices");
     }
 
-    /** Whether a previous service unwraps this key, and the current one does not. */
-    public boolean needsPrevious(String wrappedBy, WrappedKey wrapped, byte[] context) {
-        return !previous.isEmpty()
-                && !current.unwraps(wrappedBy, wrapped, context)
-                && previous.stream().anyMatch(each -> each.unwraps(wrappedBy, wrapped, context));
+    /** Fails unless every service wraps a new key, and unwraps it again. */
+    public void probe() throws KeyServiceException {
+        byte[] secret = new byte[PROBE_BYTES];
+        RANDOM.nextBytes(secret);
+        for (Named each : all()) {
+            WrappedKey wrapped = each.service.wrap(secret, PROBE_CONTEXT);
+            if (!Arrays.equals(each.service.unwrap(wrapped, PROBE_CONTEXT), secret)) {
+                throw new KeyServiceException(
+                        KeyServiceException.Kind.INVALID_ANSWER,
+                        "key service '" + each.provider + "' does not unwrap what it has wrapped");
+            }
+        }
     }
 
     private List<Named> all() {

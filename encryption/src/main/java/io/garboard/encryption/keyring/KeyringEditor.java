@@ -64,6 +64,10 @@ public final class KeyringEditor {
         return service.check();
     }
 
+    public KeyServices services() {
+        return services;
+    }
+
     public boolean hasPreviousServices() {
         return !services.previous().isEmpty();
     }

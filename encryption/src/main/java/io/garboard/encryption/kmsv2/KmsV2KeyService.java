@@ -56,8 +56,9 @@ final class KmsV2KeyService implements KeyEncryptionService {
                     .setUid(UUID.randomUUID().toString())
                     .build();
             EncryptResponse response = contract.checked(plugin().encrypt(request));
-            String current = check().currentKeyId();
-            if (!response.getKeyId().equals(current)) {
+            // Not its health: AWS's plugin reports an error for 30 seconds after a Decrypt with a disabled key.
+            String current = plugin().status(StatusRequest.getDefaultInstance()).getKeyId();
+            if (!response.getKeyId().equals(current) && !response.getKeyId().equals(check().currentKeyId())) {
                 throw new KeyServiceException(
                         UNAVAILABLE,
                         contract.name() + " encrypts with key " + response.getKeyId() + " and calls " + current

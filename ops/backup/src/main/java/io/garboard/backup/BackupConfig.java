@@ -25,7 +25,7 @@ import java.util.stream.Stream;
  * @param keyService that everything in the store is encrypted with, if it is
  * @param fullEvery how often everything is saved
  * @param changesEvery how often what has changed since is
- * @param testEvery how often the newest chain is restored as a test; a new full file always is. Zero: never
+ * @param testEvery how often the newest chain is restored as a test. Zero: never
  * @param retention what is kept for how long
  * @param waitingMib how much may wait for the store on the member's disk
  * @param member who saves; empty: the leader

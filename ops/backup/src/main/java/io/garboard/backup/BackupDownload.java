@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import io.garboard.core.backup.Restore;
 import io.garboard.core.backup.SavedState;
 import io.garboard.core.backup.Workspace;
-import io.garboard.core.backup.Workspace.NoSpaceException;
 import io.garboard.core.task.HeapBudget;
 import io.garboard.core.wal.BulkFile;
 import io.garboard.spi.backup.BackupStore;
@@ -72,7 +71,7 @@ final class BackupDownload implements AutoCloseable {
         this.store = store;
         this.rest = new ArrayDeque<>(chain);
         this.files = chain.size();
-        this.sizes = StoreListing.sizes(store, chain);
+        this.sizes = Evidence.reach(() -> StoreListing.sizes(store, chain));
         chain.forEach(file -> leftBytes += sizeBytes(file));
     }
 
@@ -129,30 +128,32 @@ final class BackupDownload implements AutoCloseable {
     }
 
     private Fetched fetch(BackupFile file) throws IOException {
-        Fetched fetched = null;
-        try (InputStream stored = store.open(file.name());
-                InputStream in = new GZIPInputStream(stored, 1 << 16)) {
-            fetched = opener.open(file.name(), in);
-            return fetched;
-        } catch (NoSpaceException e) {
-            throw e;
-        } catch (IOException e) {
-            if (fetched != null) {
-                fetched.state().close();
+        return Evidence.read(store, file, stored -> {
+            // The transfer stays open, to be counted after a failure.
+            try (InputStream in = new GZIPInputStream(stored, 1 << 16) {
+                @Override
+                public void close() {
+                    inf.end();
+                }
+            }) {
+                return opener.open(file.name(), in);
             }
-            throw new UnreadableBackupException(file, e);
-        }
+        });
     }
 
     /** The room that the file takes is free again once it is closed. */
     private static Fetched unpack(String name, InputStream content, Workspace work) throws IOException {
         Path local = work.directory().resolve(name);
         try {
-            try (OutputStream out = BulkFile.newOutputStream(Files.createFile(local))) {
+            try (OutputStream out = Evidence.reach(() -> BulkFile.newOutputStream(Files.createFile(local)))) {
                 byte[] buffer = new byte[COPY_BYTES];
                 for (int length; (length = content.readNBytes(buffer, 0, COPY_BYTES)) > 0; ) {
                     work.claim(length);
-                    out.write(buffer, 0, length);
+                    try {
+                        out.write(buffer, 0, length);
+                    } catch (IOException e) {
+                        throw new OutageException("cannot write " + local + ": " + e.getMessage(), e);
+                    }
                 }
             }
             ByteString sha256 = trailer(local);

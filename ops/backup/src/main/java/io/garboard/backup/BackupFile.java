@@ -25,6 +25,7 @@ import java.util.regex.Pattern;
  * @param timeline who wrote it. Format 2 has no timelines, and the label stands in
  * @param afterIndex the index of the file that its changes follow; 0 for a full backup
  * @param index the applied log index that it captures. In format 2 the revision stands in
+ * @param isSpan whether it is not in the store, but stands for several change files; see {@link Outline}
  */
 public record BackupFile(
         Instant time,
@@ -34,7 +35,8 @@ public record BackupFile(
         String timeline,
         long afterIndex,
         long index,
-        Keys keys)
+        Keys keys,
+        boolean isSpan)
         implements Comparable<BackupFile> {
     static final String TIME_FORM = "\\d{8}T\\d{6}Z";
     static final String HISTORY_FORM = "[0-9a-f]{1,16}-" + TIME_FORM;
@@ -100,6 +102,18 @@ public record BackupFile(
 
     public BackupFile {
         time = time.truncatedTo(ChronoUnit.SECONDS);
+    }
+
+    public BackupFile(
+            Instant time,
+            long revision,
+            long after,
+            History history,
+            String timeline,
+            long afterIndex,
+            long index,
+            Keys keys) {
+        this(time, revision, after, history, timeline, afterIndex, index, keys, false);
     }
 
     /** A file of format 2. */

@@ -47,6 +47,13 @@ public record BackupHistory(String timeline, List<BackupFile> files, List<Proof>
         return proofs.stream().filter(proof -> proof.isOf(full)).reduce((first, second) -> second);
     }
 
+    /** The self-test whose keyring this full backup needs: its own, or the last before it. A change of keys causes a new one. */
+    Optional<Proof> keyringOf(BackupFile full) {
+        return proofOf(full).or(() -> proofs.stream()
+                .filter(proof -> full.isFull() && proof.index() <= full.index())
+                .reduce((first, second) -> second));
+    }
+
     /** The latest self-test whose chain is still in the store. */
     public Optional<Proof> newestProof() {
         return IntStream.range(0, proofs.size())

@@ -37,6 +37,7 @@ public final class BackupTask implements AutoCloseable {
     final TestRestore tests;
     final KeyCheck keys;
     final StoreProbe probe;
+    final SharingCheck sharing;
     private final List<BackupLoop> loops;
 
     /**
@@ -75,6 +76,7 @@ public final class BackupTask implements AutoCloseable {
         tests = new TestRestore(member, spool, fulls, store, config, restorer, clock);
         keys = new KeyCheck(spool, store, config.testEvery(), restorer, clock);
         probe = new StoreProbe(spool, store, config.changesEvery(), clock);
+        sharing = new SharingCheck(store, clock);
         BackupLoop uploads = new BackupLoop("save-changes", upload::step);
         BackupLoop fullUploads = new BackupLoop("save-everything", fulls::step);
         loops = List.of(
@@ -83,10 +85,13 @@ public final class BackupTask implements AutoCloseable {
                 uploads,
                 fullUploads,
                 new BackupLoop("probe", () -> {
-                    probe.step();
                     if (uploads.isFailing() || fullUploads.isFailing()) {
                         expiry.whileFailing();
                     }
+                    if (timeline().isEmpty()) {
+                        sharing.step();
+                    }
+                    probe.step();
                 }),
                 new BackupLoop("test", () -> {
                     tests.step();
@@ -121,6 +126,21 @@ public final class BackupTask implements AutoCloseable {
     /** Up to which revision this member has saved; 0 if it has not. Any thread. */
     public long savedRevision() {
         return timeline().map(timeline -> timeline.saved().revision()).orElse(0L);
+    }
+
+    /** The name of the full backup that this member's newest chain begins with; empty if another member saves. Any thread. */
+    public String savedFull() {
+        return timeline()
+                .flatMap(timeline -> timeline.saved().chain().stream().findFirst())
+                .map(BackupFile::name)
+                .orElse("");
+    }
+
+    /** Takes the writer's {@link #savedFull}, and returns the one that this member's store was found to lack, if any. Any thread. */
+    public Optional<String> lacks(String writersFull) {
+        sharing.expect(writersFull);
+        return Optional.of(sharing.missing())
+                .filter(name -> !name.isEmpty() && timeline().isEmpty());
     }
 
     Optional<Timeline> timeline() {

@@ -28,40 +28,92 @@ public record Catalog(List<BackupFile> files, List<Proof> proofs, List<TimelineL
 
     /** What there is now; files of other names are somebody else's. */
     public static Catalog read(BackupStore store) throws IOException {
-        return read(store, file -> {});
+        List<BackupFile> files = new ArrayList<>();
+        Builder catalog = new Builder(files::add);
+        StoreListing.forEach(store, "", StoreListing.END, catalog::add);
+        return catalog.build(files);
+    }
+
+    /** The same with {@linkplain Outline spans}, as a member needs it. */
+    static Catalog outline(BackupStore store) throws IOException {
+        return outline(store, file -> {});
     }
 
     /** The same, and shows every file to {@code visitor}. */
-    public static Catalog read(BackupStore store, Consumer<StoredFile> visitor) throws IOException {
-        Builder catalog = new Builder();
-        StoreListing.forEach(store, "", StoreListing.END, visitor.andThen(catalog::add));
-        return catalog.build();
+    public static Catalog outline(BackupStore store, Consumer<StoredFile> visitor) throws IOException {
+        return outline(store, "", visitor);
     }
 
-    /** Only what is dated at or after a time. */
+    /** An outline of what is dated at or after a time. */
     static Catalog since(BackupStore store, Instant time) throws IOException {
-        Builder catalog = new Builder();
-        StoreListing.forEach(store, BackupFile.text(time), StoreListing.END, catalog::add);
-        return catalog.build();
+        return outline(store, BackupFile.text(time), file -> {});
+    }
+
+    private static Catalog outline(BackupStore store, String after, Consumer<StoredFile> visitor) throws IOException {
+        Outline outline = new Outline();
+        Builder catalog = new Builder(outline::add);
+        StoreListing.forEach(store, after, StoreListing.END, visitor.andThen(catalog::add));
+        return catalog.build(outline.finish()).expandForks(store);
+    }
+
+    /** Only a part of such a span belongs to the linked timeline. */
+    private Catalog expandForks(BackupStore store) throws IOException {
+        return expand(store, span -> links.stream()
+                .anyMatch(link -> link.parent().equals(span.timeline())
+                        && span.afterIndex() < link.index()
+                        && link.index() < span.index()));
+    }
+
+    /** Without spans in a timeline's newest chain, and from the first of the {@code known} files on. */
+    Catalog expandNewest(BackupStore store, String timeline, List<BackupFile> known) throws IOException {
+        Catalog forked = expandForks(store);
+        long from = Stream.concat(known.stream(), forked.history(timeline).lastFull(full -> true).stream())
+                .mapToLong(BackupFile::index)
+                .min()
+                .orElse(0);
+        Ancestry own = continued(timeline);
+        return forked.expand(store, span -> span.index() >= from && own.includes(span));
+    }
+
+    /** Without spans around a point, so that a plan ends where it would in the whole listing. */
+    public Catalog expandAround(BackupStore store, RestoreTarget target) throws IOException {
+        return expand(
+                store,
+                span -> (target instanceof RestoreTarget.AtTime at
+                                && Outline.period(at.time()) == Outline.period(span.time()))
+                        || (target instanceof RestoreTarget.AtRevision by
+                                && span.after() <= by.revision()
+                                && by.revision() <= span.revision()));
+    }
+
+    private Catalog expand(BackupStore store, Predicate<BackupFile> wanted) throws IOException {
+        return files.stream().filter(BackupFile::isSpan).anyMatch(wanted)
+                ? new Catalog(Evidence.reach(() -> Outline.expand(store, files, wanted)), proofs, links)
+                : this;
     }
 
     static Catalog of(BackupStore.Page page) {
-        Builder catalog = new Builder();
+        List<BackupFile> files = new ArrayList<>();
+        Builder catalog = new Builder(files::add);
         page.files().forEach(catalog::add);
-        return catalog.build();
+        return catalog.build(files);
     }
 
-    /** Shares what the files have in common, so that a week of them fits beside a member with a small heap. */
+    /** Shares what the files have in common, to save memory. */
     private static final class Builder {
-        private final List<BackupFile> files = new ArrayList<>();
+        private final Consumer<BackupFile> files;
         private final List<Proof> proofs = new ArrayList<>();
         private final List<TimelineLink> links = new ArrayList<>();
         private final Map<BackupFile.History, BackupFile.History> histories = new HashMap<>();
         private final Map<String, String> timelines = new HashMap<>();
         private final Map<BackupFile.Keys, BackupFile.Keys> keys = new HashMap<>();
 
+        Builder(Consumer<BackupFile> files) {
+            this.files = files;
+        }
+
         void add(StoredFile stored) {
-            BackupFile.parse(stored.name()).map(this::shared).ifPresentOrElse(files::add, () -> {
+            BackupFile.parse(stored.name()).map(this::shared).ifPresentOrElse(files, () -> {
                 Proof.parse(stored.name()).ifPresent(proofs::add);
                 TimelineLink.parse(stored.name()).ifPresent(links::add);
             });
@@ -79,8 +131,8 @@ public record Catalog(List<BackupFile> files, List<Proof> proofs, List<TimelineL
                     keys.computeIfAbsent(file.keys(), first -> first));
         }
 
-        Catalog build() {
-            return new Catalog(files, proofs, links);
+        Catalog build(List<BackupFile> collected) {
+            return new Catalog(collected, proofs, links);
         }
     }
 

@@ -49,9 +49,10 @@ public final class ChainReader {
     }
 
     /** Runs the plan, and other plans for the same point while files turn out to be unreadable. */
-    public static Result withFallback(RestorePlan first, Attempt attempt) throws IOException {
+    public static Result withFallback(BackupStore store, RestorePlan first, Attempt attempt) throws IOException {
         RestorePlan plan = first;
         while (true) {
+            plan = plan.expanded(store);
             try {
                 return attempt.run(plan);
             } catch (UnreadableBackupException e) {

@@ -10,6 +10,7 @@ import io.garboard.spi.encryption.KeyEncryptionService;
 import io.garboard.spi.encryption.KeyServiceException;
 import io.garboard.spi.encryption.WrappedKey;
 import java.io.BufferedInputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -88,7 +89,7 @@ public final class EncryptedStore implements BackupStore {
 
     /** Whether the store has backups that {@link #list} leaves out. */
     public boolean hasUnencryptedBackups() throws IOException {
-        return !Catalog.read(store).files().isEmpty();
+        return !Catalog.outline(store).files().isEmpty();
     }
 
     /** What a file needs to be read, for people. */
@@ -102,8 +103,16 @@ public final class EncryptedStore implements BackupStore {
     /** A file's data key, and the provider that has wrapped it. */
     record FileKey(String provider, WrappedKey wrapped) {}
 
-    boolean needsPreviousService(FileKey key) {
-        return keys.needsPrevious(key.provider(), key.wrapped(), CONTEXT);
+    /** Whether there are previous services, and the current one lacks this key. */
+    boolean needsPreviousService(FileKey key) throws IOException {
+        try {
+            if (!keys.previous().isEmpty()) {
+                Arrays.fill(unwrap(new KeyServices(keys.current(), List.of()), "it needs", key), (byte) 0);
+            }
+            return false;
+        } catch (MissingKeyException e) {
+            return true;
+        }
     }
 
     FileKey wrappedKey(String name) throws IOException {
@@ -125,14 +134,20 @@ public final class EncryptedStore implements BackupStore {
      * @throws MissingKeyException if it cannot any more
      */
     void check(FileKey key) throws IOException {
-        try {
-            Arrays.fill(keys.unwrap(key.provider(), key.wrapped(), CONTEXT), (byte) 0);
-        } catch (KeyServiceException e) {
-            throw MissingKeyException.of(
-                    "the newest backups need key " + key.wrapped().keyId() + " of key service '" + key.provider()
-                            + "': " + e.getMessage(),
-                    e);
-        }
+        Arrays.fill(unwrap(keys, "the newest backups need", key), (byte) 0);
+    }
+
+    private static byte[] unwrap(KeyServices services, String whoNeeds, FileKey key) throws IOException {
+        return Evidence.unwrap(services, () -> {
+            try {
+                return services.unwrap(key.provider(), key.wrapped(), CONTEXT);
+            } catch (KeyServiceException e) {
+                throw new IOException(
+                        whoNeeds + " key " + key.wrapped().keyId() + " of key service '" + key.provider() + "': "
+                                + e.getMessage(),
+                        e);
+            }
+        });
     }
 
     /** Replaces the cached data keys by one that the key service can unwrap now. If there is none, they stay. */
@@ -268,35 +283,45 @@ public final class EncryptedStore implements BackupStore {
 
     @Override
     public InputStream open(String name) throws IOException {
-        InputStream file = new BufferedInputStream(store.open(name + SUFFIX), 1 << 16);
-        boolean done = false;
+        InputStream stored = openStored(name);
+        try {
+            return decrypt(name, stored);
+        } catch (IOException | RuntimeException e) {
+            stored.close();
+            throw e;
+        }
+    }
+
+    InputStream openStored(String name) throws IOException {
+        return store.open(name + SUFFIX);
+    }
+
+    InputStream decrypt(String name, InputStream stored) throws IOException {
+        InputStream file = new BufferedInputStream(stored, 1 << 16);
         try {
             List<String> header = header(file, name);
-            WrappedKey wrapped = wrappedKey(header);
-            InputStream plain = readingKey(name, header.get(1), wrapped).newDecryptingStream(file, bound(header, name));
-            done = true;
-            return plain;
+            return readingKey(name, header.get(1), wrappedKey(header)).newDecryptingStream(file, bound(header, name));
         } catch (GeneralSecurityException | IllegalArgumentException e) {
             throw new IOException(name + " is corrupt: " + e.getMessage(), e);
-        } finally {
-            if (!done) {
-                file.close();
-            }
         }
     }
 
     private static List<String> header(InputStream file, String name) throws IOException {
-        List<String> lines = List.of(line(file), line(file), line(file), line(file));
-        if (!lines.get(0).equals(MAGIC)) {
+        byte[] magic = (MAGIC + "\n").getBytes(UTF_8);
+        if (!Arrays.equals(file.readNBytes(magic.length), magic)) {
             throw new IOException(name + " is not an encrypted backup, or was written by a newer version");
         }
-        return lines;
+        return List.of(MAGIC, line(file), line(file), line(file));
     }
 
     private static String line(InputStream file) throws IOException {
         byte[] line = new byte[LINE_MAX];
         int length = 0;
-        for (int next = file.read(); next >= 0 && next != '\n' && length < LINE_MAX; next = file.read()) {
+        for (int next = file.read(); next != '\n' && length < LINE_MAX; next = file.read()) {
+            // Half a wrapped key would look like a lost one.
+            if (next < 0) {
+                throw new EOFException("the file ends within its header");
+            }
             line[length++] = (byte) next;
         }
         return new String(line, 0, length, UTF_8);
@@ -306,17 +331,10 @@ public final class EncryptedStore implements BackupStore {
             throws IOException {
         DataKey key = reading;
         if (key == null || !key.wrapped().equals(wrapped)) {
-            try {
-                byte[] secret = keys.unwrap(wrappedBy, wrapped, CONTEXT);
-                key = new DataKey(wrappedBy, wrapped, cipher(secret), 0);
-                Arrays.fill(secret, (byte) 0);
-                reading = key;
-            } catch (KeyServiceException e) {
-                throw MissingKeyException.of(
-                        name + " needs key " + wrapped.keyId() + " of key service '" + wrappedBy + "': "
-                                + e.getMessage(),
-                        e);
-            }
+            byte[] secret = unwrap(keys, name + " needs", new FileKey(wrappedBy, wrapped));
+            key = new DataKey(wrappedBy, wrapped, cipher(secret), 0);
+            Arrays.fill(secret, (byte) 0);
+            reading = key;
         }
         return key.cipher();
     }

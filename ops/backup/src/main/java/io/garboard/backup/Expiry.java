@@ -8,6 +8,8 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -57,10 +59,11 @@ final class Expiry {
         if (!keeper.mayWrite() || !member.service().isChosen(config.member()) || !isOver(WHILE_FAILING)) {
             return;
         }
-        Catalog catalog = Catalog.read(store);
+        Catalog catalog = Catalog.outline(store);
         for (BackupTimeline own : member.ownTimelines()) {
             catalog = catalog.with(new TimelineLink(now, NEXT_TIMELINE, true, own.getId(), own.getIndex()));
         }
+        catalog = catalog.expandNewest(store, NEXT_TIMELINE, List.of());
         BackupHistory history = catalog.history(NEXT_TIMELINE);
         BackupFile newest = history.lastFull(full -> true).orElse(null);
         if (newest == null) {
@@ -93,11 +96,21 @@ final class Expiry {
     private void delete(Catalog catalog, String timeline, Instant now, Duration extension) throws IOException {
         interval.begin(clock.instant());
         List<String> superfluous = config.retention().plus(extension).superfluous(catalog, timeline, now);
-        for (String name : superfluous) {
-            store.delete(name);
+        Map<String, BackupFile> spans = catalog.files().stream()
+                .filter(BackupFile::isSpan)
+                .collect(Collectors.toMap(BackupFile::name, span -> span));
+        int deleted = 0;
+        for (String entry : superfluous) {
+            BackupFile span = spans.get(entry);
+            for (String name : span == null
+                    ? List.of(entry)
+                    : Outline.list(store, span).stream().map(BackupFile::name).toList()) {
+                store.delete(name);
+                deleted++;
+            }
         }
-        if (!superfluous.isEmpty()) {
-            LOG.info("backup: expired files deleted: files={}", superfluous.size());
+        if (deleted > 0) {
+            LOG.info("backup: expired files deleted: files={}", deleted);
         }
     }
 }

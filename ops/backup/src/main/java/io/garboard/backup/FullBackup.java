@@ -2,6 +2,7 @@ package io.garboard.backup;
 
 import com.google.common.io.CountingOutputStream;
 import com.google.protobuf.ByteString;
+import io.garboard.encryption.member.RestoredEncryption;
 import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
 import java.time.Instant;
@@ -11,6 +12,7 @@ import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,7 +33,10 @@ final class FullBackup {
     private final InstantSource clock;
     private final TimelineKeeper keeper;
     private final Expiry expiry;
-    private volatile long lastSaved;
+    /** {@code neededKeys} are the key encryption keys of its values. */
+    record Saved(BackupFile file, List<String> neededKeys) {}
+
+    private volatile @Nullable Saved lastSaved;
     private final BlockingQueue<CompletableFuture<BackupFile>> requests = new LinkedBlockingQueue<>();
 
     FullBackup(
@@ -51,8 +56,9 @@ final class FullBackup {
         this.clock = clock;
     }
 
-    /** The index of this member's latest full backup; 0 if it has taken none. Any thread. */
-    long lastSaved() {
+    /** This member's latest full backup. Any thread. */
+    @Nullable
+    Saved lastSaved() {
         return lastSaved;
     }
 
@@ -119,6 +125,14 @@ final class FullBackup {
         return ClockOrder.isAhead(last, now) || !last.plus(config.fullEvery()).isAfter(now);
     }
 
+    /** A restore finds only what is listed. */
+    private void requireListed(BackupFile file) throws IOException {
+        if (StoreListing.size(store, file.name()).isEmpty()) {
+            throw new IOException(
+                    "the store takes full backups but does not list them, so no restore would find them: check its prefix or path");
+        }
+    }
+
     private BackupFile save(Timeline timeline) throws IOException, InterruptedException {
         // Both before the state is read, which may take minutes: it includes everything acknowledged by this time.
         Instant now = clock.instant();
@@ -133,9 +147,11 @@ final class FullBackup {
                 CountingOutputStream counted = new CountingOutputStream(target);
                 state.writeTo(counted);
                 target.commit();
+                requireListed(file);
                 timeline.saved().add(file, now, counted.getCount());
             }
-            lastSaved = file.index();
+            lastSaved =
+                    new Saved(file, RestoredEncryption.neededKeys(state.info().encryption()));
             LOG.info("backup: full backup saved: file={}", file.name());
             return file;
         }

@@ -2,10 +2,7 @@ package io.garboard.backup;
 
 import com.google.protobuf.ByteString;
 import io.garboard.spi.backup.BackupStore;
-import io.garboard.spi.encryption.KeyServiceException;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.file.NoSuchFileException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
@@ -65,19 +62,13 @@ final class KeyCheck {
             for (BackupFile file : KeySamples.of(history.files())) {
                 try {
                     check(history, file);
-                } catch (NoSuchFileException e) {
-                    LOG.debug("backup: deleted since the listing: file={}", file.name());
-                } catch (MissingKeyException e) {
-                    if (count++ == 0 || file.isFull()) {
-                        LOG.error("backup: a retained file is no longer readable: {}: {}", file.name(), e.getMessage());
+                } catch (UnreadableBackupException e) {
+                    if (!(e.getCause() instanceof MissingKeyException)) {
+                        // Retention may have deleted it since the listing. One bad file must not stop the check.
+                        LOG.warn("backup: {}", e.getMessage());
+                    } else if (count++ == 0 || file.isFull()) {
+                        LOG.error("backup: a retained file is no longer readable: {}", e.getMessage());
                     }
-                } catch (IOException e) {
-                    if (e.getCause() instanceof KeyServiceException) {
-                        throw e;
-                    }
-                    // An outage fails the listing too, and is retried. One corrupt file must not stop the check.
-                    var unused = store.listAfter("");
-                    LOG.error("backup: a retained file is corrupt: {}: {}", file.name(), e.getMessage());
                 }
             }
         }
@@ -91,7 +82,7 @@ final class KeyCheck {
     private List<BackupHistory> histories(Timeline timeline, boolean all) throws IOException {
         BackupStore.Page oldest = store.listAfter("");
         boolean isWhole = oldest.resumeAfter().isEmpty();
-        Catalog catalog = all && !isWhole ? Catalog.read(store) : Catalog.of(oldest);
+        Catalog catalog = all && !isWhole ? Catalog.outline(store) : Catalog.of(oldest);
         return catalog.only(
                         all || isWhole
                                 ? catalog.ancestry(timeline.id())::includes
@@ -102,13 +93,14 @@ final class KeyCheck {
     private void check(BackupHistory history, BackupFile file) throws IOException {
         if (store instanceof EncryptedStore) {
             // Unwraps the key of the file.
-            store.open(file.name()).close();
+            var unused = Evidence.read(store, file, content -> true);
         }
-        Proof proof = history.proofOf(file).orElse(null);
+        Proof proof = history.keyringOf(file).orElse(null);
         if (proof != null) {
-            try (InputStream keyring = store.open(proof.name())) {
+            var unused = Evidence.read(store, file, proof.name(), keyring -> {
                 restorer.unwrap(ByteString.readFrom(keyring));
-            }
+                return true;
+            });
         }
     }
 }

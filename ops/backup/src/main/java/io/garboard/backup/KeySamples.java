@@ -1,6 +1,5 @@
 package io.garboard.backup;
 
-import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -8,15 +7,13 @@ import java.util.TreeSet;
 
 /** Picks files that between them use every backup key, so that not all of a week's change files have to be opened. */
 final class KeySamples {
-    /** A writer keeps its data key for an hour; see {@link EncryptedStore}. */
-    private static final long PERIOD_SECONDS = Duration.ofMinutes(30).toSeconds();
-
     private static final int ALL_UP_TO = 200;
 
     private KeySamples() {}
 
     /** All of a few files; of many, the full backups and each timeline's first and last change file of each period. */
-    static List<BackupFile> of(List<BackupFile> files) {
+    static List<BackupFile> of(List<BackupFile> listed) {
+        List<BackupFile> files = listed.stream().filter(file -> !file.isSpan()).toList();
         if (files.size() <= ALL_UP_TO) {
             return files;
         }
@@ -39,6 +36,6 @@ final class KeySamples {
     }
 
     private static String period(BackupFile file) {
-        return file.timeline() + "/" + file.time().getEpochSecond() / PERIOD_SECONDS;
+        return file.timeline() + "/" + Outline.period(file.time());
     }
 }

@@ -1,6 +1,5 @@
 package io.garboard.backup;
 
-import io.garboard.spi.encryption.KeyServiceException;
 import java.io.IOException;
 
 /** What is encrypted cannot be read, since a key is not there; the message names it. */
@@ -10,13 +9,5 @@ public final class MissingKeyException extends IOException {
 
     MissingKeyException(String message, Throwable cause) {
         super(message, cause);
-    }
-
-    /** What a failure to unwrap means: a service that is only away may still have the key, and is asked again. */
-    public static IOException of(String message, KeyServiceException cause) {
-        return switch (cause.kind()) {
-            case UNAVAILABLE, INVALID_ANSWER -> new IOException(message, cause);
-            case REFUSED, WRONG_KEY -> new MissingKeyException(message, cause);
-        };
     }
 }

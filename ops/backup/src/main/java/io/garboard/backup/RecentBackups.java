@@ -14,7 +14,7 @@ import java.util.function.BiPredicate;
 final class RecentBackups {
 
     /** A full backup is dated after a pass over all rows, so the change files that follow it can be dated earlier. */
-    private static final Duration MARGIN = Duration.ofHours(1);
+    static final Duration MARGIN = Duration.ofHours(1);
 
     private RecentBackups() {}
 
@@ -50,7 +50,7 @@ final class RecentBackups {
                 }
             }
         }
-        return Catalog.read(store);
+        return Catalog.outline(store);
     }
 
     /** Lists from the known files of a timeline on. Only a whole listing shows that one of them is missing. */
@@ -60,7 +60,9 @@ final class RecentBackups {
                 .filter(now::isAfter)
                 .min(Comparator.naturalOrder())
                 .orElse(now);
-        Catalog recent = Catalog.since(store, since.minus(MARGIN));
-        return new HashSet<>(recent.history(timeline).files()).containsAll(known) ? recent : Catalog.read(store);
+        Catalog recent = Catalog.since(store, since.minus(MARGIN)).expandNewest(store, timeline, known);
+        return new HashSet<>(recent.history(timeline).files()).containsAll(known)
+                ? recent
+                : Catalog.outline(store).expandNewest(store, timeline, known);
     }
 }

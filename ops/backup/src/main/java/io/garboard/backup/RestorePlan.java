@@ -1,12 +1,14 @@
 package io.garboard.backup;
 
 import io.garboard.core.command.BackupTimeline;
+import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -142,6 +144,25 @@ public record RestorePlan(
 
     public BackupFile end() {
         return BackupHistory.end(chain);
+    }
+
+    /** With files in place of its chain's spans. */
+    public RestorePlan expanded(BackupStore store) throws IOException {
+        Set<BackupFile> spans = chain.stream().filter(BackupFile::isSpan).collect(Collectors.toSet());
+        if (spans.isEmpty()) {
+            return this;
+        }
+        BackupHistory listed = new BackupHistory(
+                history.timeline(),
+                Evidence.reach(() -> Outline.expand(store, history.files(), spans::contains)),
+                history.proofs());
+        List<BackupFile> files = listed.only(
+                        file -> file.equals(chain.get(0)) || (!file.isFull() && file.index() <= end().index()))
+                .newestChain();
+        if (BackupHistory.end(files).index() < end().index()) {
+            throw new IOException("the files after " + BackupHistory.end(files).name() + " have just been deleted");
+        }
+        return new RestorePlan(target, listed, files, revision, replaced, warnings);
     }
 
     RestorePlan warning(String text) {

@@ -47,7 +47,7 @@ public record RestoreRecord(long revision, String id) {
         if (timelines.isEmpty()) {
             return Optional.empty();
         }
-        Catalog catalog = Catalog.read(store);
+        Catalog catalog = Catalog.outline(store);
         // Data that an operator has restored, or that is still being backed up, is nobody's past.
         boolean isCurrent = catalog.heads().stream().anyMatch(head -> timelines.stream()
                 .anyMatch(own -> catalog.continued(head.timeline()).includes(own.getId())));

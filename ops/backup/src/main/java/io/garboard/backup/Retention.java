@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * For how long what is kept. What the newest full file and all after it can restore is never superfluous, nor is the
@@ -58,14 +59,23 @@ public record Retention(Duration all, Duration daily, Duration weekly, Duration 
                 .filter(file -> !kept.contains(file))
                 .map(BackupFile::name)
                 .forEach(superfluous::add);
+        Set<Proof> keyrings = histories.stream()
+                .flatMap(history -> history.files().stream()
+                        .filter(file -> file.isFull() && kept.contains(file))
+                        .flatMap(full -> history.keyringOf(full).stream()))
+                .collect(Collectors.toSet());
         for (Proof proof : store.proofs()) {
             if (ancestry.includes(proof.timeline(), proof.index())
+                    && !keyrings.contains(proof)
                     && left.files().stream().noneMatch(proof::isOf)) {
                 superfluous.add(proof.name());
             }
         }
         // Links go last: without them, files that an interrupted run leaves would look like another history.
-        Set<String> stored = left.files().stream().map(BackupFile::timeline).collect(Collectors.toSet());
+        Set<String> stored = Stream.concat(
+                        left.files().stream().map(BackupFile::timeline),
+                        keyrings.stream().map(Proof::timeline))
+                .collect(Collectors.toSet());
         for (TimelineLink link : store.links()) {
             if (ancestry.includes(link.child())
                     && link.time().isBefore(keepFrom)

@@ -9,6 +9,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 
 /** Lists parts of a store, a page at a time. Names begin with their time, so a period is a range of names. */
@@ -36,6 +37,21 @@ final class StoreListing {
         List<String> names = new ArrayList<>();
         forEach(store, prefix, prefix + END, file -> names.add(file.name()));
         return names;
+    }
+
+    /** Empty if the listing lacks this file. */
+    static OptionalLong size(BackupStore store, String name) throws IOException {
+        List<StoredFile> found = new ArrayList<>();
+        forEach(store, name.substring(0, name.length() - 1), name + END, found::add);
+        return found.stream()
+                .filter(file -> file.name().equals(name))
+                .mapToLong(StoredFile::sizeBytes)
+                .findFirst();
+    }
+
+    static boolean isEmpty(BackupStore store) throws IOException {
+        BackupStore.Page first = store.listAfter("");
+        return first.files().isEmpty() && first.resumeAfter().isEmpty();
     }
 
     /** The stored sizes of these files; 0 for a missing one. */

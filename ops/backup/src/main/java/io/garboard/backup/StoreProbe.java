@@ -55,25 +55,38 @@ final class StoreProbe {
             return;
         }
         interval.begin(clock.instant());
+        BackupFile probed = newest;
         Set<FileKey> keys = open(saved, chain);
         if (store instanceof EncryptedStore encrypted) {
             try {
-                for (FileKey key : keys) {
-                    encrypted.check(key);
-                }
-                if (fullKey != null && chain.get(0).equals(full) && encrypted.needsPreviousService(fullKey)) {
-                    saved.reject(chain.get(0));
-                    LOG.info(
-                            "backup: the newest chain needs a previous key service. Taking a full backup with the current one");
-                }
-            } catch (MissingKeyException e) {
-                // Throws if no key works: a full backup would be of no use then.
-                encrypted.renewKey();
-                saved.distrust(chain.get(0));
-                saved.reject(chain.get(0));
-                spool.countGap();
-                LOG.error("backup: {}. Taking a full backup with the current key", e.getMessage());
+                check(encrypted, keys, saved, chain.get(0));
+            } catch (IOException e) {
+                // The outage stays listed until a probe of the same files passes.
+                interval.end();
+                newest = probed;
+                throw e;
             }
+        }
+    }
+
+    private void check(EncryptedStore encrypted, Set<FileKey> keys, SavedChain saved, BackupFile first)
+            throws IOException {
+        // First, since the previous service may be gone for good.
+        if (fullKey != null && first.equals(full) && encrypted.needsPreviousService(fullKey)) {
+            saved.reject(first);
+            LOG.info(
+                    "backup: the newest chain needs a previous key service. Taking a full backup with the current one");
+        }
+        try {
+            for (FileKey key : keys) {
+                encrypted.check(key);
+            }
+        } catch (MissingKeyException e) {
+            encrypted.renewKey();
+            saved.distrust(first);
+            saved.reject(first);
+            spool.countGap();
+            LOG.error("backup: {}. Taking a full backup with the current key", e.getMessage());
         }
     }
 

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -15,9 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Restores what is in the store, after each new full file and now and then all that came after it, and compares it with
- * the member: its HashKV at some revision first, and then, once the store has that revision, the same of what comes
- * out.
+ * Restores the newest chain when the {@link TestSchedule} says so, and compares it with the member: its HashKV at some revision
+ * first, and then, once the store has that revision, the same of what comes out. An outage only puts the test off.
  *
  * <p>Confined to one thread, but for the figures.
  */
@@ -26,6 +26,9 @@ public final class TestRestore {
     private static final Logger LOG = LoggerFactory.getLogger(TestRestore.class);
 
     private static final Duration LOOK_AGAIN = Duration.ofMinutes(10);
+
+    /** An outage can show at the end of a long restore. Repeating that takes a tenth of the time at most. */
+    private static final int PAUSE_PER_ATTEMPT = 9;
 
     /**
      * What came out of a restore.
@@ -42,6 +45,7 @@ public final class TestRestore {
          *
          * @param compactRevision for the hash, as if compacted there; not before the first file's
          * @return empty if there is no room to restore it in
+         * @throws OutageException if that says nothing about the files
          * @throws IOException if it cannot be restored, or its values not be decrypted
          */
         Optional<Restored> restore(RestorePlan plan, long compactRevision) throws IOException;
@@ -67,15 +71,20 @@ public final class TestRestore {
 
     private final Interval interval = new Interval();
     private final Interval replacements = new Interval();
-    /** Whether this member has tested anything since it saves: another one's test says nothing of its state. */
-    private boolean hasTested;
+    private final TestSchedule schedule;
 
-    private long seenFull;
+    private FullBackup.@Nullable Saved seenFull;
+
+    /** Reported until the test is tried again. */
+    private @Nullable OutageException outage;
+
+    private final Interval sinceOutage = new Interval();
+    private Duration outagePause = Duration.ZERO;
+
     private @Nullable Expected expected;
     /** Whether the last one differed: then everything has been saved anew since. */
     private boolean differed;
 
-    private volatile Instant provenTime = Instant.EPOCH;
     private volatile long failures;
 
     TestRestore(
@@ -93,11 +102,12 @@ public final class TestRestore {
         this.config = config;
         this.restorer = restorer;
         this.clock = clock;
+        this.schedule = new TestSchedule(member, store, config);
     }
 
     /** When a backup was last restored and found equal, by whichever member; 1970 if none was. Any thread. */
     Instant provenTime() {
-        return provenTime;
+        return schedule.provenTime();
     }
 
     /** How often what came out was not what the member had, or nothing came out. Any thread. */
@@ -114,22 +124,40 @@ public final class TestRestore {
                 || timeline.hasEnded()
                 || !member.service().isChosen(config.member())
                 || config.testEvery().isZero()) {
-            provenTime = Instant.EPOCH;
+            schedule.forget();
             expected = null;
-            hasTested = false;
-            interval.begin(now);
+            outage = null;
+            interval.end();
             return;
         }
         Expected awaited = expected;
         if (awaited != null) {
             if (BackupHistory.end(chain).revision() >= awaited.hash().getHashRevision()) {
-                expected = null;
-                compare(timeline, awaited);
+                attempt(timeline, awaited, now);
             }
-        } else if (fulls.lastSaved() != seenFull || interval.isOver(min(LOOK_AGAIN, config.testEvery()), now)) {
-            seenFull = fulls.lastSaved();
+            return;
+        }
+        FullBackup.Saved own = fulls.lastSaved();
+        if (!Objects.equals(own, seenFull) || interval.isOver(min(LOOK_AGAIN, config.testEvery()), now)) {
+            expected = next(timeline, own, now);
+            seenFull = own;
             interval.begin(now);
-            expected = next(timeline, now);
+        }
+    }
+
+    private void attempt(Timeline timeline, Expected awaited, Instant now) throws IOException {
+        if (outage != null && !sinceOutage.isOver(outagePause, now)) {
+            throw outage;
+        }
+        try {
+            compare(timeline, awaited);
+            expected = null;
+            outage = null;
+        } catch (IOException | RuntimeException e) {
+            outage = e instanceof OutageException known ? known : new OutageException(e.toString(), e);
+            sinceOutage.begin(clock.instant());
+            outagePause = Duration.between(now, clock.instant()).multipliedBy(PAUSE_PER_ATTEMPT);
+            throw outage;
         }
     }
 
@@ -144,23 +172,16 @@ public final class TestRestore {
     }
 
     /** Null if there is nothing to be tested now. */
-    private @Nullable Expected next(Timeline timeline, Instant now) throws IOException, InterruptedException {
-        // A proof from the future would put off the next test, and its alert.
-        BackupHistory history = list(timeline).provenBy(now);
-        // The chain that was tested last may be older than this listing.
-        provenTime = history.newestProof().map(Proof::time).orElse(provenTime);
-        BackupFile full = history.lastFull(file -> true).orElse(null);
+    private @Nullable Expected next(Timeline timeline, FullBackup.@Nullable Saved own, Instant now)
+            throws IOException, InterruptedException {
+        BackupFile full = list(timeline).lastFull(file -> true).orElse(null);
         if (full == null) {
             fail(timeline, "all backups are missing from the store");
             return null;
         }
-        boolean isProven = hasTested
-                && !differed
-                && history.proofOf(full)
-                        .filter(proof -> proof.index() >= full.index())
-                        .filter(proof -> proof.time().plus(config.testEvery()).isAfter(now))
-                        .isPresent();
-        return isProven ? null : new Expected(full, member.hashKv());
+        return schedule.isDue(timeline, full, own, spool.gaps(), now) || differed
+                ? new Expected(full, member.hashKv())
+                : null;
     }
 
     @SuppressWarnings("NonAtomicVolatileUpdate") // one writer
@@ -185,8 +206,10 @@ public final class TestRestore {
             plan = new RestoreTarget.AtRevision(revision).plan(history);
             restored =
                     restorer.restore(plan, wanted.hash().getCompactRevision()).orElse(null);
+        } catch (OutageException e) {
+            throw e;
         } catch (IOException e) {
-            // The listing fails if the store is only down. A later full backup gets a test of its own.
+            // Retention may have deleted it after a later full backup, which is tested next.
             if (list(timeline)
                     .lastFull(full -> full.compareTo(wanted.full()) > 0)
                     .isEmpty()) {
@@ -200,7 +223,6 @@ public final class TestRestore {
             }
             return;
         }
-        hasTested = true;
         if (restored == null) {
             LOG.warn("backup: restore test skipped: not enough disk space in the data directory");
         } else if (restored.hashKv() != wanted.hash().getHash()) {
@@ -223,7 +245,7 @@ public final class TestRestore {
                 restored.keyring().writeTo(file);
                 file.commit();
             }
-            provenTime = proof.time();
+            schedule.passed(proof, wanted.full(), spool.gaps());
             LOG.info(
                     "backup: restore test passed: revision={} files={}",
                     revision,

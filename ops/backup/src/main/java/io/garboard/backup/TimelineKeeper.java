@@ -125,7 +125,7 @@ final class TimelineKeeper {
         }
         TimelineAncestors started = TimelineAncestors.start(member, randomIds.getAsLong(), clock.instant());
         Instant now = clock.instant();
-        Catalog catalog = started.link(store, listed, true, now);
+        Catalog catalog = started.link(store, listed, true, now).expandNewest(store, started.id(), List.of());
         BackupHistory own = catalog.history(started.id());
         listsAll = !rivals(started.id(), catalog).isEmpty();
         Timeline timeline = new Timeline(
@@ -156,7 +156,7 @@ final class TimelineKeeper {
     /** Lists the whole store. That also finds the lost links and the other lineages that are older than the newest chain. */
     synchronized Catalog auditAll() throws IOException, InterruptedException {
         Timeline timeline = spool.timeline();
-        return timeline == null ? Catalog.read(store) : audit(timeline, true);
+        return timeline == null ? Catalog.outline(store) : audit(timeline, true);
     }
 
     private Catalog audit(Timeline timeline, boolean all) throws IOException, InterruptedException {
@@ -165,11 +165,14 @@ final class TimelineKeeper {
         saved.auditPending(true);
         // If this fails, it is retried at once.
         audits.end();
-        Catalog stored = all ? Catalog.read(store) : RecentBackups.from(store, timeline.id(), known, clock.instant());
+        Catalog stored =
+                all ? Catalog.outline(store) : RecentBackups.from(store, timeline.id(), known, clock.instant());
         if (!all && !rivals(timeline.id(), stored).isEmpty()) {
-            stored = Catalog.read(store);
+            stored = Catalog.outline(store);
         }
-        Catalog catalog = Objects.requireNonNull(ancestors).link(store, stored, false, clock.instant());
+        Catalog catalog = Objects.requireNonNull(ancestors)
+                .link(store, stored, false, clock.instant())
+                .expandNewest(store, timeline.id(), known);
         BackupHistory own = catalog.history(timeline.id());
         saved.replace(known, own.files());
         saved.auditPending(false);

@@ -22,7 +22,7 @@ public final class UnreadableBackupException extends IOException {
         initCause(cause);
     }
 
-    private static String reason(IOException cause) {
+    static String reason(IOException cause) {
         if (cause instanceof NoSuchFileException) {
             return "it is missing";
         }

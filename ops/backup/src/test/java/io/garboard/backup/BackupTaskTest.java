@@ -95,6 +95,53 @@ class BackupTaskTest {
         assertThat(task.savedMillis()).isEqualTo(now.toEpochMilli());
     }
 
+    private long proofsAfterAFullBackup(long revision) throws Exception {
+        var unused = task.fulls.request();
+        step(revision);
+        task.tests.step();
+        task.tests.step();
+        return Catalog.read(store).proofs().size();
+    }
+
+    @Test
+    void oneTestAnIntervalCoversTheWholeChainWhoeverLeads() throws Exception {
+        assertThat(proofsAfterAFullBackup(10)).isOne();
+        assertThat(proofsAfterAFullBackup(20)).isOne();
+        task = otherProcess();
+        assertThat(proofsAfterAFullBackup(30)).isOne();
+        assertThat(task.provenMillis()).isPositive();
+
+        step(40);
+        now = now.plus(CONFIG.testEvery());
+        step(50);
+        task.tests.step();
+        task.tests.step();
+        assertThat(Catalog.read(store).proofs()).extracting(Proof::revision).containsExactly(10L, 50L);
+    }
+
+    @Test
+    void aFullBackupThatIsNotListedDoesNotCount() throws Exception {
+        store.hidesFiles = true;
+        assertThatThrownBy(() -> step(10)).hasMessageContaining("does not list them");
+        assertThat(task.savedRevision()).isZero();
+    }
+
+    @Test
+    void aMemberFindsOutThatItsStoreIsNotTheWriters() throws Exception {
+        step(10);
+        String full = task.savedFull();
+        byte[] content = store.files.remove(full);
+        task = otherProcess();
+        assertThat(task.lacks(full)).isEmpty();
+        task.sharing.step();
+        assertThat(task.lacks(full)).contains(full);
+
+        store.files.put(full, content);
+        now = now.plusSeconds(60);
+        task.sharing.step();
+        assertThat(task.lacks(full)).isEmpty();
+    }
+
     @Test
     void whoeverDoesNotLeadSavesNothing() throws Exception {
         member.chosen = false;

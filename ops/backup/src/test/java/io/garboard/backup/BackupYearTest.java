@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
@@ -95,14 +96,14 @@ class BackupYearTest {
                 restart("");
                 assertThat(RestoreRecord.read(store)).isEmpty();
             }
-            long lastFull = task.fulls.lastSaved();
+            FullBackup.Saved lastFull = task.fulls.lastSaved();
             save(Duration.ofMinutes(30));
             task.probe.step();
             if (starts) {
                 task.keys.step();
             }
             // Retention follows a full backup, and lists everything.
-            if (task.fulls.lastSaved() == lastFull) {
+            if (Objects.equals(task.fulls.lastSaved(), lastFull)) {
                 start = Math.max(start, starts ? store.requests - before : 0);
                 tick = Math.max(tick, starts ? 0 : store.requests - before);
             }

@@ -1,7 +1,6 @@
 package io.garboard.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.garboard.bolt.BoltSieve;
@@ -50,9 +49,8 @@ class ChainScanTest {
             RestorePlan span =
                     ChainScan.spans(Catalog.read(store).heads().get(0)).get(0);
 
-            assertThatThrownBy(() -> ChainScan.read(
-                            new FailsOnClose(store), span, key -> true, scratch, (file, state, left) -> true))
-                    .hasMessageContaining("connection reset");
+            // All of its bytes have arrived, and have passed their check.
+            ChainScan.read(new FailsOnClose(store), span, key -> true, scratch, (file, state, left) -> true);
         }
 
         assertThat(created).isNotEmpty().allMatch(storage -> storage.closed);

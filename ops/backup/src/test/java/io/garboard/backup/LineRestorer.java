@@ -1,11 +1,15 @@
 package io.garboard.backup;
 
 import com.google.protobuf.ByteString;
+import io.garboard.core.command.EncryptionState;
 import java.io.IOException;
 import java.util.Optional;
 
 /** Restores what a {@link FakeMember} gave out. */
 final class LineRestorer implements TestRestore.Restorer {
+
+    private static final ByteString KEYRING =
+            EncryptionState.newBuilder().setVersion(1).build().toByteString();
 
     private final MemoryStore store;
     /** Whether the key is gone that every backup needs. */
@@ -18,13 +22,12 @@ final class LineRestorer implements TestRestore.Restorer {
     @Override
     public Optional<TestRestore.Restored> restore(RestorePlan plan, long compactRevision) throws IOException {
         return Optional.of(new TestRestore.Restored(
-                FakeMember.restore(store, plan.chain(), plan.revision()).hashCode(),
-                ByteString.copyFrom(new byte[] {1})));
+                FakeMember.restore(store, plan.chain(), plan.revision()).hashCode(), KEYRING));
     }
 
     @Override
     public void unwrap(ByteString keyring) throws IOException {
-        if (keyIsGone || keyring.size() != 1) {
+        if (keyIsGone || !keyring.equals(KEYRING)) {
             throw new MissingKeyException("it needs key 1", new IOException("gone"));
         }
     }

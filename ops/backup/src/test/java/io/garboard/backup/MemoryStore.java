@@ -18,6 +18,9 @@ final class MemoryStore implements BackupStore {
     /** Whether it takes no more files, but lists and deletes. */
     boolean full;
 
+    /** Whether it lists nothing. */
+    boolean hidesFiles;
+
     int pageFiles = 1000;
     long requests;
     /** What happens while a full file is on its way. */
@@ -84,7 +87,7 @@ final class MemoryStore implements BackupStore {
     public Page listAfter(String name) throws IOException {
         check();
         List<StoredFile> page = files.tailMap(name, false).entrySet().stream()
-                .limit(pageFiles)
+                .limit(hidesFiles ? 0 : pageFiles)
                 .map(file -> new StoredFile(file.getKey(), file.getValue().length))
                 .toList();
         return new Page(

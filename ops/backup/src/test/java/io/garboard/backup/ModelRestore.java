@@ -34,7 +34,7 @@ final class ModelRestore {
     /** Fills the members' engines. */
     void restore() throws IOException {
         ChainReader reader = new ChainReader(run.store, run.directory);
-        plan = ChainReader.withFallback(plan, attempt -> {
+        plan = ChainReader.withFallback(run.store, plan, attempt -> {
                     try {
                         return reader.restore(attempt, cluster.members.get(0).emptyEngine(), bump, left -> {});
                     } catch (StorageException e) {

@@ -162,6 +162,9 @@ public final class Restore {
             throws IOException, StorageException {
         ExecutorService commits = Executors.newSingleThreadExecutor();
         EngineLoader loader = new EngineLoader(engine, commits);
+        if (workspace != null && !workspace.isBesideMember()) {
+            loader.alone();
+        }
         try (ReplayedCompaction compaction =
                 workspace == null ? null : new ReplayedCompaction(engine, loader, workspace.directory())) {
             fill(loader, compaction, leftBytes);

@@ -26,8 +26,13 @@ public interface Backups {
      * @param detail the histories if there are several; the error if they are unknown
      * @param restoreIds of the restore settings whose clusters have written a backup
      * @param impossible why no files match the restore setting; empty if some do, or there is no setting
+     * @param revision the highest of the current histories; 0 if there is none
      */
-    record Listing(Histories histories, String detail, Set<String> restoreIds, String impossible) {
+    record Listing(Histories histories, String detail, Set<String> restoreIds, String impossible, long revision) {
+
+        public Listing(Histories histories, String detail, Set<String> restoreIds, String impossible) {
+            this(histories, detail, restoreIds, impossible, 0);
+        }
 
         public static final Listing EMPTY = new Listing(Histories.NONE, "", Set.of(), "");
 

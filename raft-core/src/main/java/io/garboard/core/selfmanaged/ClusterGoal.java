@@ -64,6 +64,11 @@ public record ClusterGoal(
             return "restore-" + id;
         }
 
+        /** Whether it names no point and no timeline. */
+        public boolean isOfNewest() {
+            return to == null && revision == 0 && timeline.isEmpty();
+        }
+
         /** Recorded if it was carried out with these values. */
         public String values() {
             return valuesOf(decision(), to + " " + revision + " " + timeline);

@@ -6,6 +6,7 @@ import static io.garboard.core.selfmanaged.Waiting.RESTORE_SETTING;
 import io.garboard.core.peer.wire.ManagedMember;
 import io.garboard.core.peer.wire.ManagedStatus;
 import io.garboard.core.peer.wire.ManagedStatus.State;
+import io.garboard.core.peer.wire.StoredBackups;
 import io.garboard.core.selfmanaged.Backups;
 import io.garboard.core.selfmanaged.ClusterGoal;
 import io.garboard.core.selfmanaged.RestorePreparation;
@@ -148,6 +149,10 @@ record ClusterPolicy(ManagedStatus own, String finding, boolean mayRun, ClusterG
 
     private Step foundOrRestore() {
         Backups.Listing listing = outside.backups().get();
+        Waiting elsewhere = listing.histories() == Backups.Histories.UNKNOWN ? null : backupsElsewhere(listing);
+        if (elsewhere != null) {
+            return new Wait(elsewhere, true);
+        }
         return switch (listing.histories()) {
             case NONE ->
                 goal.mayFound()
@@ -176,6 +181,29 @@ record ClusterPolicy(ManagedStatus own, String finding, boolean mayRun, ClusterG
                         true);
             case UNKNOWN -> new Wait(unreadable(listing), true);
         };
+    }
+
+    /** Another member may have a store of its own, with a newer state. */
+    private @Nullable Waiting backupsElsewhere(Backups.Listing listing) {
+        for (ManagedStatus peer : peers().where(ManagedStatus::hasBackups)) {
+            StoredBackups stored = peer.getBackups();
+            if (!stored.getError().isEmpty()) {
+                return new Waiting(
+                        Reason.BACKUP_STORE,
+                        peer.getName() + " may have a newer backup, but cannot read its store: " + stored.getError()
+                                + ". Fix the store, or its --backup-config");
+            } else if (!stored.getListed()) {
+                return new Waiting(Reason.FORMING, peer.getName() + " has not listed its backup store yet");
+            } else if (stored.getRevision() > listing.revision()) {
+                return new Waiting(
+                        Reason.BACKUP_STORE,
+                        "the members do not share one backup store: that of " + peer.getName() + " has revision "
+                                + stored.getRevision() + ", and that of " + own.getName() + " only "
+                                + listing.revision()
+                                + ". Give all the same bucket or network share, and copy each member's backup files into it");
+            }
+        }
+        return null;
     }
 
     /** This member's data is from before the setting, or it has none. */
@@ -211,6 +239,9 @@ record ClusterPolicy(ManagedStatus own, String finding, boolean mayRun, ClusterG
                     return prepare(setting, mayServe);
                 }
                 Waiting obstacle = obstacleToRestore(setting);
+                if (obstacle == null && setting.isOfNewest()) {
+                    obstacle = backupsElsewhere(listing);
+                }
                 return obstacle == null ? new Restore(setting) : hold(obstacle);
             }
         }

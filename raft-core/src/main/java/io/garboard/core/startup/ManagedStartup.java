@@ -8,6 +8,7 @@ import io.garboard.core.member.MembershipControl;
 import io.garboard.core.membership.ClusterIdentity;
 import io.garboard.core.peer.wire.ManagedMember;
 import io.garboard.core.peer.wire.ManagedStatus;
+import io.garboard.core.peer.wire.StoredBackups;
 import io.garboard.core.selfmanaged.Backups;
 import io.garboard.core.selfmanaged.ClusterGoal;
 import io.garboard.core.selfmanaged.Reconciler;
@@ -64,6 +65,7 @@ public final class ManagedStartup {
     private final Set<String> decisions = new TreeSet<>();
 
     private ClusterGoal goal;
+    private StoredBackups stored = StoredBackups.getDefaultInstance();
     private long retryNanos;
     private String restoreFailure = "";
     private long restoreRetryNanos;
@@ -91,7 +93,7 @@ public final class ManagedStartup {
         this.contactNanos = nanoClock.getAsLong();
         this.retryNanos = contactNanos + RETRY_NANOS;
         startup.follow(goal);
-        this.status = startup.policy().status(goal);
+        this.status = own(startup.policy());
         this.preparation = new RestorePreparation(status.getName(), dir, backups, nanoClock);
     }
 
@@ -178,11 +180,11 @@ public final class ManagedStartup {
                             candidateId,
                             isQuiet(),
                             callers.areRecorded(),
-                            () -> backups.list(goal.restore()),
+                            this::listBackups,
                             preparation.isPrepared(),
                             obstacle);
             StartPolicy policy = startup.policy();
-            ManagedStatus own = policy.status(goal);
+            ManagedStatus own = own(policy);
             Step step = policy.decide(peers);
             if (step instanceof Step.AskPeers) {
                 status = own;
@@ -192,6 +194,12 @@ public final class ManagedStartup {
                     recordCallers(policy, wait, survey);
                 }
                 await(own, wait.waiting(), wait.joinable());
+                if (wait.waiting().reason() == Reason.FORMING
+                        && !goal.founder().getName().equals(own.getName())) {
+                    // The founder waits for it.
+                    var unused = listBackups();
+                    await(own, wait.waiting(), wait.joinable());
+                }
                 return null;
             } else if (step instanceof Step.Start start) {
                 ClusterGoal.ContinueFrom setting = goal.continueFrom();
@@ -232,6 +240,21 @@ public final class ManagedStartup {
         }
     }
 
+    private ManagedStatus own(StartPolicy policy) {
+        return policy.status(goal).toBuilder().setBackups(stored).build();
+    }
+
+    private Backups.Listing listBackups() {
+        Backups.Listing listing = backups.list(goal.restore());
+        boolean listed = listing.histories() != Backups.Histories.UNKNOWN;
+        stored = StoredBackups.newBuilder()
+                .setListed(listed)
+                .setRevision(listing.revision())
+                .setError(listed ? "" : listing.detail())
+                .build();
+        return listing;
+    }
+
     private void recordCallers(StartPolicy policy, Step.Wait wait, Survey survey) throws IOException {
         if (wait.joinable()) {
             // The leader may remove the old id before its own call gets through.
@@ -261,6 +284,7 @@ public final class ManagedStartup {
         log.set(waiting);
         status = own.toBuilder()
                 .mergeFrom(preparation.announced())
+                .setBackups(stored)
                 .setWaiting(waiting.text())
                 .setCandidateId(joinable ? candidateId : 0)
                 .build();

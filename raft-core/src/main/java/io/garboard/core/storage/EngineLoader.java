@@ -29,6 +29,7 @@ public final class EngineLoader {
 
     private final StateMachineStorage engine;
     private final Executor commits;
+    private boolean sharesDisk = true;
     private int batchRows = BATCH_ROWS;
     private WriteBatch batch = new WriteBatch();
     private CompletableFuture<Void> committed = CompletableFuture.completedFuture(null);
@@ -55,6 +56,11 @@ public final class EngineLoader {
         }
     }
 
+    /** Nobody is served from this disk, so the batches stay large. */
+    public void alone() {
+        sharesDisk = false;
+    }
+
     /** Adds a row. Keys of a table ascend. */
     public void put(Table table, byte[] key, byte[] value) throws EngineFailure {
         batch.put(table, key, value);
@@ -62,7 +68,7 @@ public final class EngineLoader {
     }
 
     public void delete(Table table, byte[] key) throws EngineFailure {
-        batchRows = SCATTERED_BATCH_ROWS;
+        batchRows = sharesDisk ? SCATTERED_BATCH_ROWS : BATCH_ROWS;
         batch.delete(table, key);
         commitIfFull();
     }

@@ -42,6 +42,11 @@ class ClusterPolicyTest {
             0, EMPTY,    EMPTY,     UNUSABLE, ONE,     UNUSABLE_DATA
             0, EMPTY,    EMPTY,     UNKNOWN,  NONE,    UNUSABLE_DATA
             0, UNUSABLE, EMPTY,     EMPTY,    ONE,     UNUSABLE_DATA
+            0, EMPTY,    LISTED,    LISTED,   ONE,     Restore
+            0, EMPTY,    LISTED,    LISTING,  NONE,    FORMING
+            0, EMPTY,    LISTED,    NEWER,    NONE,    BACKUP_STORE
+            0, EMPTY,    NEWER,     LISTED,   ONE,     BACKUP_STORE
+            0, EMPTY,    BLIND,     LISTED,   ONE,     BACKUP_STORE
             0, EMPTY,    DISSENTER, EMPTY,    NONE,    CONFIGURATION
             0, EMPTY,    LEADER,    SILENT,   UNKNOWN, JOINING
             0, EMPTY,    INVITER,   SILENT,   UNKNOWN, Join
@@ -205,6 +210,11 @@ class ClusterPolicyTest {
                 ManagedStatus.newBuilder().setName(WANTED.get(number).getName()).addAllWanted(WANTED);
         switch (kind) {
             case "LEADER" -> status.setState(State.RUNNING).setLeader(true).addMembersBuilder();
+            case "LISTING" -> status.setState(State.EMPTY).getBackupsBuilder();
+            case "LISTED" -> status.setState(State.EMPTY).getBackupsBuilder().setListed(true);
+            case "NEWER" ->
+                status.setState(State.EMPTY).getBackupsBuilder().setListed(true).setRevision(9);
+            case "BLIND" -> status.setState(State.EMPTY).getBackupsBuilder().setError("no such directory");
             case "FOLLOWER" -> status.setState(State.RUNNING).addMembersBuilder();
             case "FORCED" ->
                 status.setState(State.RUNNING)

@@ -23,7 +23,7 @@ public final class BackupRestoration {
     public static ChainReader.Result run(
             ServerConfig config, BackupStore store, RestorePlan first, long bumpRevisions, LongConsumer leftBytes)
             throws IOException {
-        return ChainReader.withFallback(first, plan -> {
+        return ChainReader.withFallback(store, first, plan -> {
             ChainReader.Result[] result = new ChainReader.Result[1];
             Restoration.make(config, bumpRevisions, (engine, work) -> {
                 result[0] = new ChainReader(store, work).restore(plan, engine, bumpRevisions, leftBytes);
@@ -44,8 +44,8 @@ public final class BackupRestoration {
         try {
             return reader.verify(plan);
         } catch (UnreadableBackupException e) {
-            RestorePlan other =
-                    ChainReader.withFallback(plan.avoiding(e), reader::verify).plan();
+            RestorePlan other = ChainReader.withFallback(store, plan.avoiding(e), reader::verify)
+                    .plan();
             throw new IOException(
                     e.getMessage() + ". The chain from " + other.chain().get(0).name()
                             + " is intact without it, and a restore uses that. Take a new full backup with garboard backup now",

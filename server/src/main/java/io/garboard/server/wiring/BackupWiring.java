@@ -200,6 +200,20 @@ final class BackupWiring implements AutoCloseable {
         }
     }
 
+    String savedFull() {
+        BackupTask running = task;
+        return running == null ? "" : running.savedFull();
+    }
+
+    void checkSharing(String writersFull, Consumer<Problem> found) {
+        BackupTask running = task;
+        if (running != null) {
+            running.lacks(writersFull)
+                    .ifPresent(name -> found.accept(ProblemCode.BACKUP_STORE_SPLIT.of(
+                            "The members do not share one backup store: this one lacks " + name)));
+        }
+    }
+
     @Override
     public void close() {
         try {

@@ -1,5 +1,6 @@
 package io.garboard.server.wiring;
 
+import io.garboard.backup.Evidence;
 import io.garboard.config.YamlSection.InvalidConfigException;
 import io.garboard.console.health.Problem;
 import io.garboard.console.health.ProblemCode;
@@ -170,7 +171,8 @@ final class EncryptionWiring implements AutoCloseable {
         if (unwrapper == null) {
             return RowDecryptor.IDENTITY;
         }
-        StateDecryption decryption = StateDecryption.of(state, unwrapper.editor());
+        KeyringEditor editor = unwrapper.editor();
+        StateDecryption decryption = Evidence.unwrap(editor.services(), () -> StateDecryption.of(state, editor));
         return row -> {
             try {
                 return decryption.decrypt(row);

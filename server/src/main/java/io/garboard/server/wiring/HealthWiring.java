@@ -117,8 +117,10 @@ final class HealthWiring implements AutoCloseable {
         PeerCheck peers = new PeerCheck(member, System::nanoTime);
         BackupCheck backups = new BackupCheck(metrics, peers::reports, backup.changesEvery(), CLOCK);
         checks.addAll(List.of(new MemberCheck(problems.memberName(), member, System::nanoTime), peers, backups));
+        add(found -> backup.checkSharing(backups.writer().getBackupFull(), found));
         activity(() -> member.hasLeader() ? "catching up with the leader" : "");
         publish = () -> member.publishHealth(backups.own()
+                .setBackupFull(backup.savedFull())
                 .addAllFindings(problems.findings())
                 .setAppliedIndex(member.metrics().value(MemberMetric.PROPOSALS_APPLIED))
                 .build()

@@ -75,7 +75,7 @@ final class StagedBackend {
     /** Reads the backup, and tries its keys. Leaves nothing behind if it fails. */
     StagedRestore build(Workspace work) throws IOException {
         try {
-            ChainReader.Result result = ChainReader.withFallback(plan, attempt -> load(attempt, work));
+            ChainReader.Result result = ChainReader.withFallback(store, plan, attempt -> load(attempt, work));
             EncryptionWiring.checkKeys(result.encryption(), result.neededKeys(), config);
             result.plan().warnings().forEach(LOG::warn);
             dir.add(Name.STAGED, id);

@@ -5,6 +5,7 @@ import io.garboard.backup.BackupFile;
 import io.garboard.backup.BackupHistory;
 import io.garboard.backup.Catalog;
 import io.garboard.backup.EncryptedStore;
+import io.garboard.backup.OutageException;
 import io.garboard.backup.RejectionRecord;
 import io.garboard.backup.RestorePlan;
 import io.garboard.backup.RestoreRecord;
@@ -106,7 +107,7 @@ final class StoreBackups implements Backups {
     private Listing list(BackupStore store, ClusterGoal.@Nullable Restore setting) {
         try {
             boolean[] needsKey = {false};
-            Catalog catalog = Catalog.read(store, file -> needsKey[0] |= EncryptedStore.isEncrypted(file));
+            Catalog catalog = Catalog.outline(store, file -> needsKey[0] |= EncryptedStore.isEncrypted(file));
             if (needsKey[0]) {
                 return Listing.unknown("it has encrypted files, and the configuration has no keyService");
             }
@@ -128,7 +129,11 @@ final class StoreBackups implements Backups {
                                     : isInUse(heads.get(0).last()) ? Histories.IN_USE : Histories.ONE,
                     heads.stream().map(BackupHistory::describe).collect(Collectors.joining("; ")),
                     restoreIds,
-                    setting == null ? "" : impossible(catalog, setting));
+                    setting == null ? "" : impossible(catalog, setting),
+                    heads.stream()
+                            .mapToLong(head -> head.last().revision())
+                            .max()
+                            .orElse(0));
         } catch (IOException e) {
             return Listing.unknown(ErrorText.of(e));
         }
@@ -147,6 +152,8 @@ final class StoreBackups implements Backups {
     private String impossible(Catalog catalog, ClusterGoal.Restore setting) throws IOException {
         try {
             var unused = plan(catalog, setting);
+        } catch (OutageException e) {
+            throw e;
         } catch (IOException e) {
             return ErrorText.of(e);
         }
@@ -220,17 +227,16 @@ final class StoreBackups implements Backups {
     }
 
     private StagedBackend backend(ClusterGoal.@Nullable Restore setting, String backend) throws IOException {
-        Catalog catalog = Catalog.read(store());
-        RestorePlan plan = plan(catalog, setting);
+        Catalog catalog = Catalog.outline(store(), file -> {});
+        RestorePlan plan = plan(catalog, setting).expanded(store());
         long bump = RevisionBump.of(catalog, RestoreRecord.read(store()), plan.revision())
                 .auto();
         data.dir().disk().createDirectories(data.dir().path(Name.RESTORE));
         return new StagedBackend(config, data.dir(), store(), backend, host.engines(backend), plan, bump);
     }
 
-    private static RestorePlan plan(Catalog catalog, ClusterGoal.@Nullable Restore setting) throws IOException {
+    private RestorePlan plan(Catalog outline, ClusterGoal.@Nullable Restore setting) throws IOException {
         RestoreTarget target = new RestoreTarget.Newest();
-        List<BackupHistory> candidates = catalog.heads();
         if (setting != null) {
             if (setting.revision() == ClusterGoal.Restore.EMPTY_TARGET) {
                 throw new IOException(
@@ -240,8 +246,11 @@ final class StoreBackups implements Backups {
             } else if (setting.revision() > 0) {
                 target = new RestoreTarget.AtRevision(setting.revision());
             }
-            candidates = setting.timeline().isEmpty() ? candidates : List.of(catalog.find(setting.timeline()));
         }
+        Catalog catalog = outline.expandAround(store(), target);
+        List<BackupHistory> candidates = setting == null || setting.timeline().isEmpty()
+                ? catalog.heads()
+                : List.of(catalog.find(setting.timeline()));
         try {
             RestorePlan plan = RestorePlan.of(catalog, candidates, target);
             if (target instanceof RestoreTarget.AtTime at) {

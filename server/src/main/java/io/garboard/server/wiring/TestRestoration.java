@@ -2,7 +2,7 @@ package io.garboard.server.wiring;
 
 import com.google.protobuf.ByteString;
 import io.garboard.backup.ChainReader;
-import io.garboard.backup.MissingKeyException;
+import io.garboard.backup.OutageException;
 import io.garboard.backup.RestorePlan;
 import io.garboard.backup.TestRestore;
 import io.garboard.backup.TestRestore.Restored;
@@ -16,12 +16,14 @@ import io.garboard.core.wal.BulkFile;
 import io.garboard.server.config.ServerConfig;
 import io.garboard.server.launch.DataDirectory;
 import io.garboard.server.launch.DataDirectory.Work;
+import io.garboard.server.logging.ErrorText;
 import io.garboard.spi.backup.BackupStore;
-import io.garboard.spi.encryption.KeyServiceException;
 import io.garboard.spi.storage.StateMachineStorage;
+import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -58,6 +60,10 @@ record TestRestoration(
             });
         } catch (Workspace.NoSpaceException e) {
             return Optional.empty();
+        } catch (IOException e) {
+            throw e instanceof FileSystemException || e.getCause() instanceof StorageException
+                    ? new OutageException("the restore test cannot use the data directory: " + ErrorText.of(e), e)
+                    : e;
         }
     }
 
@@ -90,12 +96,6 @@ record TestRestoration(
 
     @Override
     public void unwrap(ByteString keyring) throws IOException {
-        try {
-            var unused = encryption.savedRows(EncryptionState.parseFrom(keyring));
-        } catch (IOException e) {
-            throw e.getCause() instanceof KeyServiceException reason
-                    ? MissingKeyException.of(String.valueOf(e.getMessage()), reason)
-                    : e;
-        }
+        var unused = encryption.savedRows(EncryptionState.parseFrom(keyring));
     }
 }

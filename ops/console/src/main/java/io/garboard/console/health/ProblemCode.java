@@ -89,7 +89,7 @@ public enum ProblemCode {
             Severity.WARNING,
             3,
             "backup-restore.md#monitoring",
-            "Check the backup store's address, credentials and free space."),
+            "Check the backup store's address, credentials and free space, or the key service if the error names it."),
     DISK_SLOW(
             Severity.WARNING,
             0,
@@ -143,6 +143,12 @@ public enum ProblemCode {
             3600,
             "backup-restore.md#monitoring",
             "Look for the restore test in the leader's log. It needs free disk space."),
+    BACKUP_STORE_SPLIT(
+            Severity.WARNING,
+            // NFS shows a new file after up to a minute, and the member then looks again.
+            150,
+            "backup-restore.md#stores",
+            "Give all members the same bucket or network share, and copy each member's backup files into it."),
     BACKUP_STORE_SHARED(
             Severity.WARNING,
             0,

@@ -1,0 +1,188 @@
+package io.garboard.backup;
+
+import io.garboard.core.backup.Workspace.NoSpaceException;
+import io.garboard.encryption.config.KeyServices;
+import io.garboard.spi.backup.BackupStore;
+import io.garboard.spi.encryption.KeyServiceException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The one place that tells a loss from an outage. It goes by what works, since stores and key services disagree on what their error
+ * codes mean.
+ *
+ * <ul>
+ *   <li>A key is lost if a fresh wrap and unwrap work, and the old unwrap fails again.
+ *   <li>A file is bad if a listing lacks it, or all of its bytes arrive and fail their check.
+ *   <li>Anything else is an {@link OutageException}.
+ * </ul>
+ */
+public final class Evidence {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Evidence.class);
+
+    private Evidence() {}
+
+    @FunctionalInterface
+    public interface Call<T> {
+        T run() throws IOException;
+    }
+
+    /** Takes a file's decrypted bytes. It may be called twice, and reports its own failures as an {@link OutageException}. */
+    @FunctionalInterface
+    interface Reader<T> {
+        T read(InputStream content) throws IOException;
+    }
+
+    /**
+     * Runs an unwrap, whose failure has a {@link KeyServiceException} as its cause.
+     *
+     * @throws MissingKeyException if the key is lost
+     */
+    public static <T> T unwrap(KeyServices services, Call<T> unwrap) throws IOException {
+        try {
+            return unwrap.run();
+        } catch (IOException e) {
+            if (!(e.getCause() instanceof KeyServiceException)) {
+                throw e;
+            }
+            try {
+                services.probe();
+            } catch (KeyServiceException down) {
+                throw new OutageException(
+                        e.getMessage() + ". A new key fails too, so this one may still exist: fix the key service",
+                        down);
+            }
+        }
+        try {
+            return unwrap.run();
+        } catch (IOException e) {
+            throw e.getCause() instanceof KeyServiceException cause
+                    ? new MissingKeyException(String.valueOf(e.getMessage()), cause)
+                    : e;
+        }
+    }
+
+    /** Runs a call whose failure can only be an outage, such as a listing. */
+    static <T> T reach(Call<T> call) throws OutageException {
+        try {
+            return call.run();
+        } catch (IOException | RuntimeException e) {
+            throw new OutageException(String.valueOf(e.getMessage()), e);
+        }
+    }
+
+    /**
+     * Reads a file, a second time if need be.
+     *
+     * @throws UnreadableBackupException if it is bad, or its key is lost
+     */
+    static <T> T read(BackupStore store, BackupFile file, Reader<T> reader) throws IOException {
+        return read(store, file, file.name(), reader);
+    }
+
+    /** The same for a file that belongs to {@code owner}, such as its proof. */
+    static <T> T read(BackupStore store, BackupFile owner, String name, Reader<T> reader) throws IOException {
+        for (boolean isRepeat = false; ; isRepeat = true) {
+            try (Transfer transfer = new Transfer(store, name)) {
+                try {
+                    return reader.read(
+                            store instanceof EncryptedStore encrypted ? encrypted.decrypt(name, transfer) : transfer);
+                } catch (OutageException | NoSpaceException e) {
+                    throw e;
+                } catch (IOException e) {
+                    if (isRepeat) {
+                        throw verdict(store, owner, transfer, e);
+                    }
+                }
+            }
+        }
+    }
+
+    private static IOException verdict(BackupStore store, BackupFile owner, Transfer transfer, IOException failure)
+            throws OutageException {
+        if (failure instanceof MissingKeyException) {
+            return new UnreadableBackupException(owner, failure);
+        }
+        long arrivedBytes = transfer.drain();
+        OptionalLong listedBytes = reach(() -> StoreListing.size(store, transfer.name));
+        // An empty mount point lacks every file.
+        if (listedBytes.isEmpty() && !reach(() -> StoreListing.isEmpty(store))) {
+            return new UnreadableBackupException(owner, "it is missing");
+        }
+        if (transfer.failure == null && arrivedBytes == listedBytes.orElse(-1)) {
+            return new UnreadableBackupException(owner, failure);
+        }
+        return new OutageException(
+                "cannot download backup file " + transfer.name + ": "
+                        + (transfer.failure == null
+                                ? "the transfer ended after " + arrivedBytes + " bytes"
+                                : UnreadableBackupException.reason(transfer.failure))
+                        + ". The file may be intact: fix the store, and try again",
+                failure);
+    }
+
+    /** A file's bytes as the store has them. It remembers whether the store failed, which a decoder above it may hide. */
+    private static final class Transfer extends InputStream {
+        private final BackupStore store;
+        private final String name;
+        private @Nullable InputStream stored;
+        private @Nullable IOException failure;
+        private long count;
+
+        Transfer(BackupStore store, String name) {
+            this.store = store;
+            this.name = name;
+        }
+
+        @Override
+        public int read() throws IOException {
+            byte[] one = new byte[1];
+            return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+        }
+
+        @Override
+        public int read(byte[] bytes, int offset, int length) throws IOException {
+            if (failure != null) {
+                throw failure;
+            }
+            try {
+                if (stored == null) {
+                    stored = store instanceof EncryptedStore encrypted ? encrypted.openStored(name) : store.open(name);
+                }
+                int read = stored.read(bytes, offset, length);
+                count += Math.max(0, read);
+                return read;
+            } catch (IOException | RuntimeException e) {
+                failure = e instanceof IOException checked ? checked : new IOException(e);
+                throw failure;
+            }
+        }
+
+        /** Reads to the end, or until the store fails, and returns how many bytes have arrived. */
+        long drain() {
+            try {
+                transferTo(OutputStream.nullOutputStream());
+            } catch (IOException e) {
+                failure = e;
+            }
+            return count;
+        }
+
+        @Override
+        public void close() {
+            try {
+                if (stored != null) {
+                    stored.close();
+                }
+            } catch (IOException e) {
+                LOG.debug("backup: failed to close a download: {}", e.toString());
+            }
+        }
+    }
+}

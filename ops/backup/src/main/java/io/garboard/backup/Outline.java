@@ -1,0 +1,131 @@
+package io.garboard.backup;
+
+import io.garboard.spi.backup.BackupStore;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Shortens a listing, so that a member's memory follows the chains and not the files. Of the change files that follow each other within
+ * one period, the first and the last stay, and a {@linkplain BackupFile#isSpan span} stands for the rest. Chains, gaps and keys look as
+ * they do in the whole listing. Whoever reads or deletes a span lists its period again.
+ */
+final class Outline {
+
+    /** Half of the time for which a writer keeps its data key, so that {@link KeySamples} meets every key. */
+    private static final long PERIOD_SECONDS = Duration.ofMinutes(30).toSeconds();
+
+    private final List<BackupFile> files = new ArrayList<>();
+
+    /** Change files after which no full backup has come for long enough. They include the newest chain. */
+    private final ArrayDeque<BackupFile> recent = new ArrayDeque<>();
+
+    private final TreeSet<Long> fullIndexes = new TreeSet<>();
+    private final Map<String, Run> runs = new HashMap<>();
+
+    /** What has followed a change file that is in {@link #files}, or is that file if {@code isFirst}. */
+    private record Run(@Nullable BackupFile span, BackupFile last, boolean isFirst) {}
+
+    /** Takes the files in the order of their names. */
+    void add(BackupFile file) {
+        if (!file.isFull()) {
+            recent.add(file);
+            return;
+        }
+        files.add(file);
+        fullIndexes.add(file.index());
+        Instant settled = file.time().minus(RecentBackups.MARGIN);
+        while (!recent.isEmpty() && recent.element().time().isBefore(settled)) {
+            merge(recent.remove());
+        }
+    }
+
+    private void merge(BackupFile file) {
+        Run run = runs.get(file.timeline());
+        if (run != null && follows(run.last(), file)) {
+            runs.put(file.timeline(), new Run(run.isFirst() ? null : join(run.span(), run.last()), file, false));
+            return;
+        }
+        if (run != null) {
+            end(run);
+        }
+        files.add(file);
+        runs.put(file.timeline(), new Run(null, file, true));
+    }
+
+    private boolean follows(BackupFile last, BackupFile file) {
+        Long full = fullIndexes.ceiling(last.index());
+        return file.afterIndex() == last.index()
+                && file.after() == last.revision()
+                && file.keys().equals(last.keys())
+                && period(file.time()) == period(last.time())
+                && (full == null || full > file.index());
+    }
+
+    private static BackupFile join(@Nullable BackupFile span, BackupFile next) {
+        return span == null
+                ? next
+                : new BackupFile(
+                        next.time(),
+                        next.revision(),
+                        span.after(),
+                        next.history(),
+                        next.timeline(),
+                        span.afterIndex(),
+                        next.index(),
+                        next.keys(),
+                        true);
+    }
+
+    private void end(Run run) {
+        if (run.span() != null) {
+            files.add(run.span());
+        }
+        if (!run.isFirst()) {
+            files.add(run.last());
+        }
+    }
+
+    List<BackupFile> finish() {
+        runs.values().forEach(this::end);
+        files.addAll(recent);
+        return files;
+    }
+
+    static long period(Instant time) {
+        return time.getEpochSecond() / PERIOD_SECONDS;
+    }
+
+    /** The files that a span stands for, as far as the store still has them. */
+    static List<BackupFile> list(BackupStore store, BackupFile span) throws IOException {
+        List<BackupFile> found = new ArrayList<>();
+        StoreListing.forEach(
+                store,
+                BackupFile.text(Instant.ofEpochSecond(period(span.time()) * PERIOD_SECONDS)),
+                BackupFile.text(span.time()) + StoreListing.END,
+                stored -> BackupFile.parse(stored.name())
+                        .filter(file -> !file.isFull() && file.timeline().equals(span.timeline()))
+                        .filter(file -> file.afterIndex() >= span.afterIndex() && file.index() <= span.index())
+                        .ifPresent(found::add));
+        return found;
+    }
+
+    /** Replaces the wanted spans by their files. */
+    static List<BackupFile> expand(BackupStore store, List<BackupFile> files, Predicate<BackupFile> wanted)
+            throws IOException {
+        List<BackupFile> expanded = new ArrayList<>();
+        for (BackupFile file : files) {
+            expanded.addAll(file.isSpan() && wanted.test(file) ? list(store, file) : List.of(file));
+        }
+        expanded.sort(null);
+        return expanded;
+    }
+}
