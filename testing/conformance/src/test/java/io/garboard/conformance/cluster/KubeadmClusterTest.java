@@ -14,7 +14,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
@@ -125,6 +127,7 @@ class KubeadmClusterTest extends SelfManagedMembers {
         List<String> etcdFlags = List.copyOf(flags);
         changeImagesUnderLoad();
         ServerProcess first = members.get(0);
+        ctl(first, "del --prefix k");
         ctl(first, "put k " + SECRET);
 
         EncryptionFiles encryption = new EncryptionFiles(directory);
@@ -201,10 +204,16 @@ class KubeadmClusterTest extends SelfManagedMembers {
         awaitBackup();
         ctl(members.get(0), "put k-mistake 1");
         configure("restore: {id: back, to-revision: " + revision + "}");
-        Await.until(PATIENCE, this::logs, () -> members.stream().noneMatch(ServerProcess::isRunning));
-        for (ServerProcess member : members) {
-            start(member);
-        }
+        Set<ServerProcess> restarted = new HashSet<>();
+        Await.until(PATIENCE, this::logs, () -> {
+            for (ServerProcess member : members) {
+                if (!member.isRunning()) {
+                    start(member);
+                    restarted.add(member);
+                }
+            }
+            return restarted.size() == members.size();
+        });
         awaitVoters(3);
         Files.delete(clusterFile);
         assertThat(keys(members.get(2))).containsExactly("k");
