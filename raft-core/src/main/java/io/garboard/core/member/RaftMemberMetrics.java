@@ -82,6 +82,7 @@ final class RaftMemberMetrics implements MemberMetrics {
             case SLOW_READ_INDEXES -> services.proposals().slowReadIndexes();
             case READ_INDEXES_FAILED -> services.proposals().readIndexesFailed();
             case QUOTA_BYTES -> services.space().quota.limitBytes();
+            case QUOTA_HISTORY_BYTES -> services.space().budgets.historyBytes();
             case QUOTA_USED_BYTES -> services.space().quota.usedBytes();
             case INDEX_HEAP_BYTES -> services.space().memory.usedBytes();
             case INDEX_HEAP_LIMIT_BYTES -> services.space().memory.limits().limit();

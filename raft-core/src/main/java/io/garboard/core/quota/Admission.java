@@ -36,6 +36,16 @@ public final class Admission {
                 && Writes.anyPut(command, (put, guarded) -> true);
     }
 
+    /** Whose heartbeat it is; empty for a lease grant or a claim to a compaction. */
+    public static String controlPlaneOf(Command command, KubernetesPrefixes kubernetes) {
+        String[] first = {""};
+        var unused = Writes.anyPut(command, (put, guarded) -> {
+            first[0] = kubernetes.parse(put.getKey()).controlPlane();
+            return !first[0].isEmpty();
+        });
+        return first[0];
+    }
+
     private static boolean isHeartbeat(ByteString key, boolean update, KubernetesPrefixes kubernetes) {
         return kubernetes.contains(key)
                 ? Scope.of(kubernetes.parse(key), update).isVital(update)

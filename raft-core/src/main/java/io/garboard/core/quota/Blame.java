@@ -62,6 +62,21 @@ final class Blame {
         return List.copyOf(offenders);
     }
 
+    /** Adds the control planes whose heartbeats hold more than {@code maxBytes}, however they got there. */
+    static List<Offender> withHeartbeats(List<Offender> known, Usage now, long maxBytes) {
+        Stream<Offender> added = now.heartbeats().stream()
+                .filter(scope -> now.bytes(scope, true) > maxBytes)
+                .filter(scope -> known.stream().map(Scope::of).noneMatch(scope::equals))
+                .map(scope -> Offender.newBuilder()
+                        .setControlPlane(scope.controlPlane())
+                        .setResource(scope.resource())
+                        .setUpdates(true)
+                        .setRevision(now.revision())
+                        .setReleaseBytes(maxBytes)
+                        .build());
+        return Stream.concat(known.stream(), added).limit(OFFENDERS_MAX).toList();
+    }
+
     /** Each scope's growth, less that of the offenders within it. */
     private static List<Growth> unblamedGrowth(List<Offender> offenders, Map<Scope, Long> grown, boolean updates) {
         List<Scope> stopped = offenders.stream()

@@ -36,11 +36,12 @@ public final class GrowthTracker {
             long periodStartNanos,
             long reclaimableBytes,
             long expectedBytes,
+            long garbageBytes,
             List<Offender> offenders) {
 
         /** Stale from the start. */
         public static Review none(Limits limits) {
-            return new Review(limits, 0, false, Long.MIN_VALUE, 0, 0, 0, List.of());
+            return new Review(limits, 0, false, Long.MIN_VALUE, 0, 0, 0, 0, List.of());
         }
 
         /** The use at which writes must wait for the next review. */
@@ -116,6 +117,9 @@ public final class GrowthTracker {
                 .filter(offender -> usedBytes >= limits.watchBytes()
                         && now.bytes(Scope.of(offender), offender.getUpdates()) >= offender.getReleaseBytes())
                 .toList();
+        if (exceeded && now.isShared()) {
+            offenders = Blame.withHeartbeats(offenders, now, limits.heartbeatsMax());
+        }
         Baseline before = baseline;
         if (before != null && exceeded && usedBytes >= limits.limit() - limits.stepBytes()) {
             long chargedBytes = usedBytes - Math.min(reclaimableBytes(now, offenders), limits.reclaimableMax());
@@ -138,6 +142,7 @@ public final class GrowthTracker {
                 endsPeriod ? nowNanos : last.periodStartNanos,
                 reclaimableBytes(now, offenders),
                 expectedBytes,
+                now.garbageBytes(),
                 offenders);
         return last;
     }
@@ -196,7 +201,7 @@ public final class GrowthTracker {
                 + scopes.stream()
                         .filter(scope ->
                                 scopes.stream().noneMatch(wider -> !wider.equals(scope) && wider.covers(scope, true)))
-                        .mapToLong(scope -> now.bytes(Measure.HISTORY, scope))
+                        .mapToLong(now::historyBytes)
                         .sum();
     }
 }

@@ -34,6 +34,11 @@ public record Limits(long limit, long createCeiling, long updateCeiling, long cl
                 heap.usableBytes() / 3, heap.newKeysCeiling(), heap.updatesCeiling(), heap.cleanupCeiling(), 0);
     }
 
+    /** How much one of several control planes' heartbeats may hold, and stay exempt: half of the reserve for new keys. */
+    long heartbeatsMax() {
+        return Math.max(stepBytes(), (createCeiling - limit) / 2);
+    }
+
     /** From here on growth is measured. */
     long watchBytes() {
         return limit / 8 * 7;

@@ -13,11 +13,22 @@ record Scope(String controlPlane, String resource, String namespace, String name
 
     static final Scope ETCD_LEASES = new Scope("", "etcd leases", "", "");
 
+    /** In place of a resource: all {@linkplain #isVital vital} keys of a control plane. */
+    private static final String HEARTBEATS = "the Leases and endpoints";
+
     private static final Set<String> API_SERVER_STATE = Set.of("masterleases", "peerserverleases", "ranges");
     private static final Set<String> SERVICE_PARTS = Set.of("services", "endpoints", "endpointslices");
     private static final Set<String> SYSTEM_NAMESPACES = Set.of("kube-system", "kube-node-lease");
     /** The longest name in Kubernetes. */
     private static final int LENGTH_MAX = 253;
+
+    static Scope heartbeatsOf(String controlPlane) {
+        return new Scope(controlPlane, HEARTBEATS, "", "");
+    }
+
+    boolean isHeartbeats() {
+        return resource.equals(HEARTBEATS);
+    }
 
     static Scope of(Offender offender) {
         return new Scope(
@@ -66,7 +77,7 @@ record Scope(String controlPlane, String resource, String namespace, String name
     /** The next wider scope that can refuse these writes; null if there is none. */
     @Nullable
     Scope parent(boolean update) {
-        if (controlPlane.isEmpty() || resource.isEmpty() || isVital(update)) {
+        if (controlPlane.isEmpty() || resource.isEmpty() || isVital(update) || isHeartbeats()) {
             return null;
         }
         return new Scope(controlPlane, namespace.isEmpty() ? "" : resource, "", "");
@@ -74,6 +85,9 @@ record Scope(String controlPlane, String resource, String namespace, String name
 
     /** Whether refusing this scope refuses such writes of the other. */
     boolean covers(Scope other, boolean update) {
+        if (isHeartbeats() && controlPlane.equals(other.controlPlane) && other.isVital(update)) {
+            return true;
+        }
         Scope wider = other;
         while (wider != null && !wider.equals(this)) {
             wider = wider.parent(update);

@@ -5,9 +5,12 @@ import io.garboard.core.mvcc.KeyUsage;
 import io.garboard.core.service.KubernetesKey;
 import io.garboard.core.service.KubernetesPrefixes;
 import io.garboard.core.service.WriteRefusal.Cause;
+import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,12 +50,22 @@ public final class Usage {
         }
     }
 
+    /** What one control plane's exempt writes hold: all of it, and the older versions of live keys. */
+    private record Heartbeats(long bytes, long historyBytes) {
+        static final Heartbeats NONE = new Heartbeats(0, 0);
+
+        Heartbeats plus(Heartbeats more) {
+            return new Heartbeats(bytes + more.bytes, historyBytes + more.historyBytes);
+        }
+    }
+
     private final Cause cause;
     private final KubernetesPrefixes kubernetes;
     private final long revision;
     private final long smallBytes;
     private final Map<Measure, Map<Scope, Long>> sums = new EnumMap<>(Measure.class);
 
+    private final Map<Scope, Heartbeats> heartbeats = new TreeMap<>(Comparator.comparing(Scope::controlPlane));
     private int scopesMax = SCOPES_MAX;
     private long deletedBytes;
     private long historyBytes;
@@ -134,6 +147,15 @@ public final class Usage {
         count(Measure.HISTORY, key, runHistoryBytes, runHistoryBytes);
         count(Measure.REWRITTEN, key, runHistoryBytes, runLoopBytes);
         count(Measure.RECENTLY_UPDATED, key, runUpdatedBytes, runUpdatedBytes);
+        Scope scope = Scope.of(key, false);
+        if (scope.isVital(true)) {
+            // A Lease that could not have been created above the ceilings counts only with its updates.
+            long keyBytes = scope.isVital(false) ? runLiveBytes + runDeletedBytes : 0;
+            heartbeats.merge(
+                    Scope.heartbeatsOf(scope.controlPlane()),
+                    new Heartbeats(keyBytes + runHistoryBytes, runHistoryBytes),
+                    Heartbeats::plus);
+        }
         deletedBytes += runDeletedBytes;
         historyBytes += runHistoryBytes;
         run = null;
@@ -173,7 +195,21 @@ public final class Usage {
 
     /** What an offender's release is judged by. */
     long bytes(Scope scope, boolean updates) {
+        if (scope.isHeartbeats()) {
+            return heartbeats.getOrDefault(scope, Heartbeats.NONE).bytes();
+        }
         return updates ? bytes(Measure.REWRITTEN, scope) : bytes(Measure.LIVE, scope) + bytes(Measure.DELETED, scope);
+    }
+
+    long historyBytes(Scope scope) {
+        return scope.isHeartbeats()
+                ? heartbeats.getOrDefault(scope, Heartbeats.NONE).historyBytes()
+                : bytes(Measure.HISTORY, scope);
+    }
+
+    /** One scope for each control plane that has any. */
+    Set<Scope> heartbeats() {
+        return heartbeats.keySet();
     }
 
     /** Each scope's live and deleted keys, in a new map. */

@@ -151,6 +151,22 @@ class AdmissionModelTest {
     }
 
     @Test
+    void manyLeasesDoNotCarryAControlPlanePastItsNeighbour() {
+        ModelStore store = new ModelStore(Cause.QUOTA);
+        assertThat(store.put("/b/leases/kube-system/scheduler", PLAIN)).isTrue();
+        int writes = 0;
+        while (writes < 100_000 && store.put("/a/leases/kube-system/" + writes % 8, PLAIN)) {
+            writes++;
+        }
+
+        assertThat(writes).isLessThan(100_000);
+        assertThat(store.put("/b/leases/kube-system/scheduler", PLAIN)).isTrue();
+        assertThat(store.put("/b/pods/shop/new", PLAIN)).isTrue();
+        store.compact();
+        assertThat(store.put("/a/leases/kube-system/0", PLAIN)).isTrue();
+    }
+
+    @Test
     void deletingSeveralNamespacesFreezesNoOthers() {
         ModelStore store = new ModelStore(Cause.QUOTA);
         List<String> pods = new ArrayList<>();

@@ -52,6 +52,8 @@ public enum MemberMetric {
     LEASES_REVOKED(Type.COUNTER, "etcd_debugging_lease_revoked_total", "Leases revoked."),
     LEASES_RENEWED(Type.COUNTER, "etcd_debugging_lease_renewed_total", "Leases renewed."),
     LEASES_EXPIRED(Type.COUNTER, "etcd_debugging_server_lease_expired_total", "Leases expired."),
+    QUOTA_HISTORY_BYTES(
+            Type.GAUGE, "garboard_quota_history_bytes", "About how much of the used quota a compaction would free."),
     QUOTA_USED_BYTES(Type.GAUGE, "garboard_quota_used_bytes", "Bytes of rows that count against the quota."),
     INDEX_HEAP_BYTES(Type.GAUGE, "garboard_index_heap_bytes", "Estimated heap taken by the key index and the leases."),
     INDEX_HEAP_LIMIT_BYTES(

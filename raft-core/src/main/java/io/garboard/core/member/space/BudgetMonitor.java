@@ -96,6 +96,10 @@ final class BudgetMonitor {
         return meter.usedBytes();
     }
 
+    long garbageBytes() {
+        return last.garbageBytes();
+    }
+
     /** How much may be written until the next review; 0 if that is due. */
     long bytesUntilReview(long usedBytes) {
         Review now = last;

@@ -110,6 +110,11 @@ public final class Budgets {
                 .toList();
     }
 
+    /** What a compaction of all history would free of the quota, at the last review. */
+    public long historyBytes() {
+        return storage.garbageBytes();
+    }
+
     public List<PrefixUse> prefixUse() {
         return state.quotas().prefixQuotas().getQuotasList().stream()
                 .map(quota -> new PrefixUse(

@@ -25,8 +25,10 @@ import io.garboard.core.task.HeapBudget.Part;
 import io.garboard.etcd.rpc.ResponseHeader;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
@@ -41,6 +43,9 @@ public final class WriteAdmission {
     /** The largest heartbeat that goes first. */
     private static final long URGENT_BYTES_MAX = 256 << 10;
 
+    /** How much of one control plane's heartbeats goes first at a time: about two thousand Leases. The rest waits its turn. */
+    private static final long URGENT_IN_FLIGHT_BYTES_MAX = 2 << 20;
+
     private static final long SMALL_BACKLOG_BYTES = 1 << 20;
 
     private final Proposals proposals;
@@ -54,12 +59,14 @@ public final class WriteAdmission {
     private final Authorization authorization;
     private final HeapBudget heap;
 
-    /** How much of heartbeats may pass the parked writes at a time. */
+    /** How much of each control plane's heartbeats may pass the parked writes at a time. */
     private final long overshootBytes;
 
     private final AtomicLong storageInFlight = new AtomicLong();
     private final AtomicLong heapInFlight = new AtomicLong();
-    private final AtomicLong urgentInFlight = new AtomicLong();
+
+    /** By control plane. */
+    private final Map<String, Long> urgentInFlight = new ConcurrentHashMap<>();
     /** Writes that fit only if those in flight turn out to take less than their cost. */
     private final Queue<Write<?>> parked = new ConcurrentLinkedQueue<>();
 
@@ -144,7 +151,11 @@ public final class WriteAdmission {
         private final RequestContext context;
         private final Command command;
         private final WriteCost cost;
-        private final boolean urgent;
+
+        /** Null unless it is a heartbeat. */
+        private final @Nullable String controlPlane;
+
+        private boolean urgent;
         private final ResponseCallback<T> callback;
         /** Whether this member has applied everything that was acknowledged before the write arrived. */
         private boolean caughtUp;
@@ -153,7 +164,9 @@ public final class WriteAdmission {
             this.context = context;
             this.command = command;
             this.cost = cost;
-            this.urgent = cost.storageBytes() <= URGENT_BYTES_MAX && Admission.isHeartbeat(command, kubernetes);
+            this.controlPlane = cost.storageBytes() <= URGENT_BYTES_MAX && Admission.isHeartbeat(command, kubernetes)
+                    ? Admission.controlPlaneOf(command, kubernetes)
+                    : null;
             this.callback = callback;
         }
 
@@ -186,6 +199,10 @@ public final class WriteAdmission {
                 refuseOnceCaughtUp();
                 return;
             }
+            long urgentBytes = controlPlane == null
+                    ? Long.MAX_VALUE
+                    : urgentInFlight.getOrDefault(controlPlane, 0L) + cost.storageBytes();
+            urgent = urgentBytes <= URGENT_IN_FLIGHT_BYTES_MAX;
             if (!urgent
                     && storageAhead > SMALL_BACKLOG_BYTES
                     && cost.storageBytes() + HeapBudget.REQUEST_BYTES_MIN > heap.freeBytes()) {
@@ -194,9 +211,7 @@ public final class WriteAdmission {
             }
             boolean fits = storageAhead < Math.min(roomBytes, budgets.storage.bytesUntilReview(usedBytes))
                     && heapAhead < budgets.heap.bytesUntilReview(heapBytes);
-            proposeOrPark(fits
-                    || storageAhead == 0
-                    || (urgent && urgentInFlight.get() + cost.storageBytes() <= overshootBytes));
+            proposeOrPark(fits || storageAhead == 0 || urgentBytes <= overshootBytes);
         }
 
         /** If false, the write has been refused or its admission will be retried. */
@@ -238,9 +253,7 @@ public final class WriteAdmission {
             if (fits) {
                 storageInFlight.addAndGet(cost.storageBytes());
                 heapInFlight.addAndGet(cost.heapBytes());
-                if (urgent) {
-                    urgentInFlight.addAndGet(cost.storageBytes());
-                }
+                countUrgent(cost.storageBytes());
                 proposals.propose(context, command, urgent, this);
             } else if (context.isEnded()) {
                 callback.fail(EtcdError.REQUEST_CANCELED);
@@ -252,10 +265,14 @@ public final class WriteAdmission {
             }
         }
 
-        private void releaseInFlight() {
-            if (urgent) {
-                urgentInFlight.addAndGet(-cost.storageBytes());
+        private void countUrgent(long bytes) {
+            if (urgent && controlPlane != null) {
+                urgentInFlight.merge(controlPlane, bytes, (held, more) -> held + more == 0 ? null : held + more);
             }
+        }
+
+        private void releaseInFlight() {
+            countUrgent(-cost.storageBytes());
             heapInFlight.addAndGet(-cost.heapBytes());
             if (storageInFlight.addAndGet(-cost.storageBytes()) == 0 && !parked.isEmpty()) {
                 retryParked();

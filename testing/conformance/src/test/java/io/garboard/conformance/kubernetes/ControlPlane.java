@@ -52,6 +52,7 @@ final class ControlPlane implements AutoCloseable {
     private final HttpClient client;
     private List<String> apiServerFlags = List.of();
     private boolean electsLeaders;
+    private String storeUser = "server";
 
     private ControlPlane(Path directory, Certificates certificates) throws IOException, GeneralSecurityException {
         this.directory = directory;
@@ -100,6 +101,16 @@ final class ControlPlane implements AutoCloseable {
         return start(made, storeUrls);
     }
 
+    /** The same with the store's client certificate of this name. */
+    static ControlPlane startAs(
+            String user, Path directory, Certificates certificates, List<String> storeUrls, String... apiServerFlags)
+            throws Exception {
+        ControlPlane made = new ControlPlane(directory, certificates);
+        made.storeUser = user;
+        made.apiServerFlags = new ArrayList<>(List.of(apiServerFlags));
+        return start(made, storeUrls);
+    }
+
     private static ControlPlane start(ControlPlane made, List<String> storeUrls) throws Exception {
         try {
             made.start(storeUrls);
@@ -120,8 +131,8 @@ final class ControlPlane implements AutoCloseable {
                 apiServerFlags,
                 "--etcd-servers=" + String.join(",", storeUrls),
                 "--etcd-cafile=" + authority,
-                "--etcd-certfile=" + certificate,
-                "--etcd-keyfile=" + key,
+                "--etcd-certfile=" + certificates.path(storeUser + ".crt"),
+                "--etcd-keyfile=" + certificates.path(storeUser + ".key"),
                 "--bind-address=127.0.0.1",
                 // Only written into objects. The endpoint reconciler refuses loopback.
                 "--advertise-address=" + ADVERTISED,

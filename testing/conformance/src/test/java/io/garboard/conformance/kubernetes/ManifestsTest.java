@@ -106,7 +106,7 @@ class ManifestsTest {
         Await.until(PATIENCE, () -> "no PodMonitor API", () -> kubectl("api-resources")
                 .matches("(?s).*PodMonitor.*PrometheusRule.*"));
 
-        for (String mode : List.of("sidecar", "cluster", "proxy", "eks", "openshift")) {
+        for (String mode : List.of("sidecar", "cluster", "proxy", "eks", "openshift", "shared-store")) {
             create(render(mode, "--values=" + EXAMPLES.resolve("values/" + mode + ".yaml")));
         }
         assertThat(kubectl("get", "sa/eks", "-o=yaml")).contains("role-arn");
