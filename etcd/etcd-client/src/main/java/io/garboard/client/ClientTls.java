@@ -13,4 +13,9 @@ public interface ClientTls {
      * @throws IOException naming the file that cannot be used
      */
     SslContext newContext(String host) throws IOException;
+
+    /** The common name of the certificate in the last {@link #newContext}; empty if there is none. */
+    default String commonName() {
+        return "";
+    }
 }

@@ -238,6 +238,9 @@ final class DirectConnection implements UpstreamConnection {
         if (opening.token() != null) {
             headers.add(TOKEN, opening.token());
         }
+        if (opening.asGateway()) {
+            headers.add(GATEWAY_HEADER, "*/*");
+        }
         if (opening.timeoutNanos() < Long.MAX_VALUE) {
             headers.add(TIMEOUT, opening.timeoutHeader());
         }

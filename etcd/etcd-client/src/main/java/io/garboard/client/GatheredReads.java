@@ -58,7 +58,9 @@ final class GatheredReads {
 
         boolean isOfSameUser(Read other) {
             return Objects.equals(
-                    context.credentials().token(), other.context.credentials().token());
+                            context.credentials().token(),
+                            other.context.credentials().token())
+                    && context.caller().name().equals(other.context.caller().name());
         }
     }
 

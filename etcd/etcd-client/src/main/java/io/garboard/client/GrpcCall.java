@@ -47,6 +47,9 @@ final class GrpcCall extends ClientCall.Listener<byte[]> implements UpstreamCall
         if (opening.token() != null) {
             headers.put(TOKEN, opening.token());
         }
+        if (opening.asGateway()) {
+            headers.put(Metadata.Key.of(UpstreamConnection.GATEWAY_HEADER, Metadata.ASCII_STRING_MARSHALLER), "*/*");
+        }
         if (opening.timeoutNanos() < Long.MAX_VALUE) {
             // Only tells the server. Callers have timers of their own, which end a call with etcd's error.
             headers.put(TIMEOUT, opening.timeoutHeader());

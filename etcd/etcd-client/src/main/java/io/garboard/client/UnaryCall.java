@@ -42,7 +42,9 @@ final class UnaryCall<O extends MessageLite> implements UpstreamCall.Listener {
                 context.isInternal(),
                 context.timeoutNanos(),
                 request,
-                last);
+                last,
+                context.isInternal() ? null : context.caller().name(),
+                false);
     }
 
     /** Makes a call on the proxy's own behalf. */

@@ -20,6 +20,8 @@ interface UpstreamConnection {
 
     int HEADERS_BYTES_MAX = 64 << 10;
 
+    String GATEWAY_HEADER = "grpcgateway-accept";
+
     /**
      * What a call begins with.
      *
@@ -27,6 +29,8 @@ interface UpstreamConnection {
      * @param own whether the proxy itself asks: then in the name of its own user, if it has one
      * @param timeoutNanos {@link Long#MAX_VALUE} for none
      * @param last whether no further request follows
+     * @param client the common name of the proxy's client, empty if it has none; null if this process is the client
+     * @param asGateway whether it is marked as from etcd's gateway, whose certificate names no user
      */
     record Opening(
             MethodDescriptor<MessageLite, byte[]> method,
@@ -34,7 +38,24 @@ interface UpstreamConnection {
             boolean own,
             long timeoutNanos,
             MessageLite request,
-            boolean last) {
+            boolean last,
+            @Nullable String client,
+            boolean asGateway) {
+
+        Opening(
+                MethodDescriptor<MessageLite, byte[]> method,
+                @Nullable String token,
+                boolean own,
+                long timeoutNanos,
+                MessageLite request,
+                boolean last) {
+            this(method, token, own, timeoutNanos, request, last, null, false);
+        }
+
+        /** See {@link CertificateGuard}. */
+        Opening guarded(@Nullable String otherToken, boolean marked) {
+            return new Opening(method, otherToken, own, timeoutNanos, request, last, client, marked);
+        }
         /** The value of {@code grpc-timeout}, which has at most eight digits. */
         String timeoutHeader() {
             return Math.min(99_999_999, timeoutNanos / 1_000_000 + 1) + "m";

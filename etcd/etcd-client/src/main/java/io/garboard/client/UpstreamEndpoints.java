@@ -12,8 +12,10 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.EventExecutor;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -34,6 +36,7 @@ public final class UpstreamEndpoints {
 
     private final List<ListenUrl> urls;
     private final UpstreamConfig config;
+    private final CertificateGuard guard = new CertificateGuard();
     private final Transport transport;
     private final List<Lane> lanes = new ArrayList<>();
     private final Map<ListenUrl, String> failures = new ConcurrentHashMap<>();
@@ -93,6 +96,11 @@ public final class UpstreamEndpoints {
             // Nobody asks it how it is from now on, so nobody would notice that what is still open there is dead.
             abandon(from, why);
         }
+    }
+
+    /** Takes the version of the member that is asked. */
+    void observeVersion(String version) {
+        guard.observe(version);
     }
 
     /** Ends all connections to an endpoint that does not answer any more, though they are open. */
@@ -191,6 +199,9 @@ public final class UpstreamEndpoints {
         /** By endpoint. */
         private final List<List<UpstreamConnection>> connections = new ArrayList<>();
 
+        /** The common name of each connection's certificate. */
+        private final Map<UpstreamConnection, String> shownNames = new HashMap<>();
+
         Lane(EventLoop loop) {
             this.loop = loop;
             urls.forEach(url -> connections.add(new ArrayList<>()));
@@ -213,19 +224,26 @@ public final class UpstreamEndpoints {
                 attempt.ended(Status.UNAVAILABLE.withDescription("invalid endpoint: " + e.getMessage()), true);
                 return;
             }
-            connection.call(attempt.opening, attempt, attempt::begun);
+            attempt.sent = guard.apply(attempt.opening, Objects.requireNonNull(shownNames.get(connection)));
+            connection.call(attempt.sent, attempt, attempt::begun);
         }
 
         /** One that takes a further call: some etcds allow few on a connection, and each watch is one for long. */
         private UpstreamConnection connection(int endpoint) throws IOException {
             List<UpstreamConnection> all = connections.get(endpoint);
-            all.removeIf(one -> !one.isUsable());
+            all.removeIf(one -> !one.isUsable() && shownNames.remove(one) != null);
             for (UpstreamConnection one : all) {
                 if (!one.isFull()) {
                     return one;
                 }
             }
-            UpstreamConnection made = transport.connect(loop, urls.get(endpoint), config);
+            UpstreamConnection made;
+            // Another lane's connection may load another certificate.
+            synchronized (config.tls()) {
+                made = transport.connect(loop, urls.get(endpoint), config);
+                shownNames.put(
+                        made, urls.get(endpoint).scheme().isTls() ? config.tls().commonName() : "");
+            }
             all.add(made);
             return made;
         }
@@ -249,6 +267,7 @@ public final class UpstreamEndpoints {
         private final int endpoint;
         private final int othersLeft;
         private boolean begun;
+        private Opening sent;
 
         Attempt(
                 Lane lane,
@@ -259,6 +278,7 @@ public final class UpstreamEndpoints {
                 int othersLeft) {
             this.lane = lane;
             this.opening = opening;
+            this.sent = opening;
             this.listener = listener;
             this.opened = opened;
             this.endpoint = endpoint;
@@ -296,7 +316,7 @@ public final class UpstreamEndpoints {
                 failures.put(urls.get(endpoint), String.valueOf(status.getDescription()));
             }
             if (!unseen || othersLeft == 0 || !mayBeRepeated()) {
-                listener.ended(status, unseen);
+                listener.ended(CertificateGuard.translate(sent, status), unseen);
                 return;
             }
             int next = (endpoint + 1) % urls.size();

@@ -119,6 +119,7 @@ final class UpstreamMonitor implements AutoCloseable {
                 best,
                 troubles.isEmpty() ? endpoints.url(current) + " has no leader, or is a learner" : troubles.get(0));
         last = status;
+        endpoints.observeVersion(status.getVersion());
         route.observeAlarms(alarms());
         return true;
     }

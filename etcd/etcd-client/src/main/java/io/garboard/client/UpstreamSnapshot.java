@@ -54,7 +54,13 @@ final class UpstreamSnapshot implements SnapshotStream {
     @Override
     public @Nullable EtcdError failure() {
         Status end = stream.end();
-        return end == null || end.isOk() ? null : UpstreamFailure.of(end).error();
+        if (end == null || end.isOk()) {
+            return null;
+        }
+        // etcd 3.5 denies a snapshot with UNKNOWN and a text of its own, which a stream cannot pass on.
+        return String.valueOf(end.getDescription()).startsWith("auth: ")
+                ? EtcdError.PERMISSION_DENIED
+                : UpstreamFailure.of(end).error();
     }
 
     @Override

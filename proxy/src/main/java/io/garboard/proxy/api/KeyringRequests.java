@@ -10,8 +10,6 @@ import io.garboard.proxy.call.GrpcErrors;
 import io.garboard.proxy.call.Methods;
 import io.garboard.proxy.call.UnaryHandler.Reply;
 import io.grpc.Status;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * {@code garboard.keyring.v1.Keyring}: Status, StatusJson, RotateKek and RotateDek, see {@link TextMethods}. For
@@ -21,8 +19,6 @@ public final class KeyringRequests {
 
     /** The service's name. */
     public static final String SERVICE = "garboard.keyring.v1.Keyring";
-
-    private static final Logger LOG = LoggerFactory.getLogger(KeyringRequests.class);
 
     private interface Operation {
         String run() throws KeyringChangeException;
@@ -39,24 +35,20 @@ public final class KeyringRequests {
 
     private static void bind(Methods methods, String name, Operation operation) {
         TextMethods.bind(methods, SERVICE + "/" + name, (context, reply) -> {
-            if (isAllowed(context.caller(), name, reply)) {
+            if (isAllowed(context.caller(), reply)) {
                 CommonPools.blockingTaskExecutor().execute(() -> run(operation, reply));
             }
         });
     }
 
-    private static boolean isAllowed(Caller caller, String method, Reply<?> reply) {
+    private static boolean isAllowed(Caller caller, Reply<?> reply) {
         if (!caller.is(Role.KEYRING_ADMINISTRATOR)) {
-            LOG.warn("keyring {}: refused: client={} certificate={}", method, caller.address(), caller.name());
             reply.fail(Status.PERMISSION_DENIED.withDescription(
                     caller.name().isEmpty()
                             ? "garboard: the keyring is for clients with a verified certificate"
                             : "garboard: " + caller.name()
                                     + " is not among the administrators of the encryption config"));
             return false;
-        }
-        if (!method.startsWith("Status")) {
-            LOG.info("keyring {}: certificate={}", method, caller.name());
         }
         return true;
     }

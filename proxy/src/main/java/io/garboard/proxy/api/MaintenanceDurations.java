@@ -56,5 +56,11 @@ record MaintenanceDurations(MaintenanceService maintenance, Durations durations)
             observer.observeNanos(System.nanoTime() - startedNanos);
             callback.fail(error);
         }
+
+        @Override
+        public void fail(EtcdError error, String text) {
+            observer.observeNanos(System.nanoTime() - startedNanos);
+            callback.fail(error, text);
+        }
     }
 }

@@ -34,6 +34,7 @@ final class SnapshotExchange extends PolledExchange<SnapshotRequest, SnapshotRes
 
     @Override
     protected void received(SnapshotRequest request) {
+        audit(request);
         startNanos = System.nanoTime();
         snapshot = maintenance.snapshot(context(), this::schedulePump);
         schedulePump();

@@ -47,6 +47,9 @@ final class WatchExchange extends PolledExchange<WatchRequest, WatchResponse> {
             pace.drained(System.nanoTime());
             return null;
         }
+        if (next.getCanceled()) {
+            auditCancellation(next.getCancelReason());
+        }
         long pauseMillis = pace.pauseMillis(next, System.nanoTime());
         if (pauseMillis == 0) {
             return next;

@@ -9,6 +9,7 @@ import io.grpc.Status;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -25,6 +26,8 @@ public final class ActiveCalls {
     private final Member member;
     private final GrpcMetrics metrics;
     final SlowRequestLog slowRequests;
+    final AccessLog access;
+    private final Map<String, Boolean> auditedMethods = new ConcurrentHashMap<>();
     private final AtomicLong lastId = new AtomicLong();
     private final LongAdder unaryBegun = new LongAdder();
     private final LongAdder unaryEnded = new LongAdder();
@@ -36,7 +39,13 @@ public final class ActiveCalls {
     public ActiveCalls(Member member, GrpcMetrics metrics, long warnNanos) {
         this.member = member;
         this.metrics = metrics;
+        this.access = new AccessLog(member);
         this.slowRequests = new SlowRequestLog(member, metrics.resources(), warnNanos);
+    }
+
+    boolean isAudited(String method) {
+        Boolean known = auditedMethods.get(method);
+        return known != null ? known : auditedMethods.computeIfAbsent(method, AccessLog::isAudited);
     }
 
     long nextId() {

@@ -118,6 +118,7 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
     private final RequestContext context;
     private boolean ended;
     private int leaderPolls;
+    private AccessLog.@Nullable Audited audited;
 
     protected Exchange(Opening<O> opening) {
         this.opening = opening;
@@ -171,7 +172,23 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
     /** The client has cancelled or disconnected, so no status is sent. */
     public final void gone() {
         if (!ended) {
-            finish(Status.Code.CANCELLED);
+            finish(Status.CANCELLED);
+        }
+    }
+
+    /** Has this request logged when the call ends, if its method is one for the access log. */
+    protected final void audit(I request) {
+        if (opening.calls().isAudited(opening.name())) {
+            audited = opening.calls().access.begin(context, request);
+        }
+    }
+
+    /** Logs the reason for which one request of a stream was canceled, if that is a denial. */
+    protected final void auditCancellation(String reason) {
+        if (AccessLog.isDenial(reason)) {
+            opening.calls()
+                    .access
+                    .ended(opening.name(), context, null, Status.PERMISSION_DENIED.withDescription(reason));
         }
     }
 
@@ -265,18 +282,21 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
     /** Ends the call; does nothing if it has ended. */
     public final void end(Status status) {
         if (!ended) {
-            finish(status.getCode());
+            finish(status);
             // A client that requires a leader must get the "no leader" error unchanged.
             boolean leaderless = leaderPolls > 0 && leaderPolls > WatchResumption.leaderPolls(opening.name());
             transport.end(leaderless ? status : WatchResumption.retryable(opening.name(), status));
         }
     }
 
-    private void finish(Status.Code code) {
+    private void finish(Status status) {
         ended = true;
+        if (audited != null || !status.isOk()) {
+            opening.calls().access.ended(opening.name(), context, audited, status);
+        }
         context.end();
         deadline.cancel();
-        metrics.end(code);
+        metrics.end(status.getCode());
         slot.dequeue();
         backpressure.release();
         try {

@@ -3,6 +3,7 @@ package io.garboard.proxy.call;
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
 import io.garboard.core.error.EtcdError;
+import io.garboard.core.service.Caller;
 import io.garboard.proxy.call.Methods.Method;
 import io.garboard.proxy.transport.ClientConnection;
 import io.grpc.Status;
@@ -27,6 +28,7 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
             HttpStream stream,
             long timeoutNanos,
             ClientConnection connection,
+            Caller caller,
             EventLoop eventLoop,
             ByteBufAllocator allocator) {}
 
@@ -92,6 +94,11 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
     @Override
     public final long timeoutNanos() {
         return start.timeoutNanos();
+    }
+
+    @Override
+    public final Caller caller() {
+        return start.caller();
     }
 
     @Override

@@ -48,6 +48,7 @@ public final class UnaryExchange<I extends MessageLite, O extends MessageLite> e
             return;
         }
         metrics.received(message, sizeBytes);
+        audit(message);
         if (suggestsFailover() && EndpointFailover.covers(method, message)) {
             later(EndpointFailover.PAUSE_MILLIS, () -> end(EndpointFailover.TRY_ANOTHER));
             return;

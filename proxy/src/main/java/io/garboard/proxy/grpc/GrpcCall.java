@@ -5,7 +5,6 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
 import io.garboard.core.row.AnswerBuffer;
-import io.garboard.core.service.Caller;
 import io.garboard.proxy.call.GrpcErrors;
 import io.garboard.proxy.call.HttpCall;
 import io.garboard.proxy.call.Methods.Method;
@@ -38,11 +37,6 @@ final class GrpcCall<I extends Message, O extends MessageLite> extends HttpCall<
     @Override
     public @Nullable String header(String name) {
         return start.stream().header(name);
-    }
-
-    @Override
-    public Caller caller() {
-        return start.connection().caller();
     }
 
     @Override

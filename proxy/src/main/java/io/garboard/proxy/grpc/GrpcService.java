@@ -2,6 +2,7 @@ package io.garboard.proxy.grpc;
 
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
+import io.garboard.core.service.Caller;
 import io.garboard.proxy.call.Callers;
 import io.garboard.proxy.call.GrpcErrors;
 import io.garboard.proxy.call.GrpcTimeout;
@@ -147,8 +148,10 @@ public final class GrpcService implements FrameService {
                 return;
             }
         }
+        // As in etcd: a gateway marks its requests, since its certificate is not its clients'.
+        Caller caller = stream.header("grpcgateway-accept") == null ? connection.caller() : connection.unnamedCaller();
         HttpCall.Start start = new HttpCall.Start(
-                stream, timeoutNanos, connection, ctx.channel().eventLoop(), ctx.alloc());
+                stream, timeoutNanos, connection, caller, ctx.channel().eventLoop(), ctx.alloc());
         MessageReader reader = new MessageReader(ctx.alloc(), maxMessageBytes, decompressor);
         new GrpcCall<>(method, start, reader, pieces).begin();
     }

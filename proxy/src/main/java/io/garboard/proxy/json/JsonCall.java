@@ -6,7 +6,6 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
 import io.garboard.core.row.AnswerBuffer;
-import io.garboard.core.service.Caller;
 import io.garboard.proxy.call.GrpcErrors;
 import io.garboard.proxy.call.HttpCall;
 import io.garboard.proxy.call.Methods.Method;
@@ -30,25 +29,21 @@ final class JsonCall<I extends Message, O extends MessageLite> extends HttpCall<
 
     private final Descriptor responseType;
     private final JsonValues values;
-    private final boolean knowsCertificates;
     private final int maxMessageBytes;
 
     /**
      * As in etcd, what comes after the only message of a method that takes one is not looked at.
      *
-     * @param knowsCertificates whether the caller goes by the name in its certificate; in etcd nobody does here
      * @param maxMessageBytes how long a message may be, on the wire of gRPC
      */
-    JsonCall(Method<I, O> method, Start start, boolean knowsCertificates, int maxMessageBytes) {
-        this(method, start, new JsonValues(start.allocator()), knowsCertificates, maxMessageBytes);
+    JsonCall(Method<I, O> method, Start start, int maxMessageBytes) {
+        this(method, start, new JsonValues(start.allocator()), maxMessageBytes);
     }
 
-    private JsonCall(
-            Method<I, O> method, Start start, JsonValues values, boolean knowsCertificates, int maxMessageBytes) {
+    private JsonCall(Method<I, O> method, Start start, JsonValues values, int maxMessageBytes) {
         super(method, start, values, method.clientSendsOneMessage());
         this.responseType = method.emptyResponse().getDescriptorForType();
         this.values = values;
-        this.knowsCertificates = knowsCertificates;
         this.maxMessageBytes = maxMessageBytes;
     }
 
@@ -61,13 +56,6 @@ final class JsonCall<I extends Message, O extends MessageLite> extends HttpCall<
     }
 
     /** Who is not known by a certificate may not do more than others because of it, either. */
-    @Override
-    public Caller caller() {
-        return knowsCertificates
-                ? start.connection().caller()
-                : start.connection().unnamedCaller();
-    }
-
     @Override
     protected boolean takeNext() {
         ByteBuf value = values.next();

@@ -113,6 +113,8 @@ public final class JsonGateway {
                 stream,
                 timeoutNanos(request.headers().get(TIMEOUT)),
                 connection,
+                // As in etcd, nobody goes by a certificate on the gateway: it may be a reverse proxy's.
+                paths.equals(GatewayPaths.OF_CONSOLE) ? connection.caller() : connection.unnamedCaller(),
                 ctx.eventLoop().withoutContext(),
                 ctx.alloc());
         call(method, start).begin();
@@ -147,7 +149,6 @@ public final class JsonGateway {
     }
 
     private <I extends Message, O extends MessageLite> JsonCall<I, O> call(Method<I, O> method, HttpCall.Start start) {
-        boolean knowsCertificates = paths.equals(GatewayPaths.OF_CONSOLE);
-        return new JsonCall<>(method, start, knowsCertificates, maxMessageBytes);
+        return new JsonCall<>(method, start, maxMessageBytes);
     }
 }

@@ -14,6 +14,7 @@ public final class ClientTlsFiles implements ClientTls {
     private final boolean verify;
     private @Nullable ReloadingTls loaded;
     private boolean monitored;
+    private String commonName = "";
 
     public ClientTlsFiles(TlsConfig config) {
         this(config, true);
@@ -32,7 +33,18 @@ public final class ClientTlsFiles implements ClientTls {
         } else if (!monitored) {
             loaded.reloadIfChanged();
         }
-        return loaded.clientContext(host, verify);
+        // The timer may load another certificate meanwhile.
+        SslContext context;
+        do {
+            commonName = loaded.commonName();
+            context = loaded.clientContext(host, verify);
+        } while (!commonName.equals(loaded.commonName()));
+        return context;
+    }
+
+    @Override
+    public synchronized String commonName() {
+        return commonName;
     }
 
     /** For a long-running client: reloads on the timer and exports metrics, if the files are in use. */

@@ -18,6 +18,7 @@ import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.io.IOException;
 import java.math.BigInteger;
+import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.InstantSource;
 import java.util.List;
@@ -170,6 +171,18 @@ public final class ReloadingTls implements TlsProvider {
             context.trustManager(InsecureTrustManagerFactory.INSTANCE);
         }
         return context.build();
+    }
+
+    /** Of the certificate that is shown now; empty if there is none. */
+    String commonName() throws IOException {
+        TlsKeyPair pair = shown();
+        try {
+            String name =
+                    pair == null ? null : CommonName.of(pair.certificateChain().get(0));
+            return name == null ? "" : name;
+        } catch (CertificateException e) {
+            throw new IOException(config.certFile() + ": " + e.getMessage(), e);
+        }
     }
 
     private CertificateTrust trust(@Nullable String serverName) {

@@ -71,7 +71,8 @@ public final class RandomCalls {
     }
 
     static HttpCall.Start start(LibraryStream stream, long timeoutNanos, ByteBufAllocator allocator) {
-        return new HttpCall.Start(stream, timeoutNanos, connection(), LOOP, allocator);
+        ClientConnection connection = connection();
+        return new HttpCall.Start(stream, timeoutNanos, connection, connection.caller(), LOOP, allocator);
     }
 
     static ClientConnection connection() {

@@ -38,7 +38,7 @@ final class JsonCallTest implements RandomCalls.Framing {
 
     @Override
     public HttpCall<PutRequest, PutResponse> call(Method<PutRequest, PutResponse> method, HttpCall.Start start) {
-        return new JsonCall<>(method, start, false, RandomCalls.MAX_BYTES);
+        return new JsonCall<>(method, start, RandomCalls.MAX_BYTES);
     }
 
     @Override

@@ -113,6 +113,7 @@ final class HealthWiring implements AutoCloseable {
     /** Adds the checks of a running member, and returns its console. */
     ConsoleService started(Member member, MetricsRegistry registry, BackupWiring backup) {
         add(backup::check);
+        add(new PeerTrustCheck(config.proxy().api().tls(), config.proxy().peerTls(), member.auth()::isEnabled));
         register(registry);
         PeerCheck peers = new PeerCheck(member, System::nanoTime);
         BackupCheck backups = new BackupCheck(metrics, peers::reports, backup.changesEvery(), CLOCK);

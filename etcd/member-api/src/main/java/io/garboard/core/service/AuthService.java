@@ -52,6 +52,11 @@ public interface AuthService {
     /** Whether the name in a client's certificate is a user's now. */
     boolean takesCertificates();
 
+    /** Whether authentication is on, as applied here; false if that is unknown. */
+    default boolean isEnabled() {
+        return false;
+    }
+
     /** Why a caller may not do what only root may; null if it may. For what a server offers beside etcd's methods. */
     @Nullable
     EtcdError refusesAdministration(RequestContext context);

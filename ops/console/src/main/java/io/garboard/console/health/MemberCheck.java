@@ -35,7 +35,17 @@ public final class MemberCheck implements Check {
         checkDisk(found);
         member.alarms().forEach(alarm -> found.accept(of(alarm)));
         long suggestedBytes = member.metrics().value(MemberMetric.SUGGESTED_MEMORY_BYTES);
-        member.metrics().refusals().forEach(refusal -> found.accept(of(refusal, suggestedBytes)));
+        boolean needsCompaction =
+                MetricCheck.historyFills((double) member.metrics().value(MemberMetric.QUOTA_HISTORY_BYTES), (double)
+                        member.metrics().value(MemberMetric.QUOTA_BYTES));
+        for (WriteRefusal refusal : member.metrics().refusals()) {
+            Problem problem = of(refusal, suggestedBytes);
+            found.accept(
+                    needsCompaction && refusal.cause() == WriteRefusal.Cause.QUOTA
+                            ? problem.withNextStep(
+                                    "Compact, since history fills the quota. Stop any writer that is named.")
+                            : problem);
+        }
     }
 
     private void checkDisk(Consumer<Problem> found) {

@@ -111,6 +111,16 @@ public enum ProblemCode {
             10,
             "troubleshooting.md#slow-disk-or-broken-link",
             "Check its disk and its connection to the leader."),
+    PEERS_TRUST_CLIENTS(
+            Severity.WARNING,
+            0,
+            "tls-and-auth.md#peer-tls",
+            "Give the peers a CA of their own, or set --peer-cert-allowed-cn or --peer-cert-allowed-hostname."),
+    HISTORY_FILLS_QUOTA(
+            Severity.WARNING,
+            0,
+            "space.md#history",
+            "Check that the API servers compact. If they do not, as under Kamaji, set --auto-compaction-retention=5m."),
     QUOTA_NEARLY_FULL(
             Severity.WARNING,
             0,
@@ -221,7 +231,8 @@ public enum ProblemCode {
     /** A command that shows more and changes nothing; empty if there is none. */
     String command() {
         return switch (this) {
-            case NOSPACE_ALARM, WRITES_REFUSED, QUOTA_NEARLY_FULL, MEMORY_NEARLY_FULL -> "garboard space";
+            case NOSPACE_ALARM, WRITES_REFUSED, HISTORY_FILLS_QUOTA, QUOTA_NEARLY_FULL, MEMORY_NEARLY_FULL ->
+                "garboard space";
             case KEYRING_CLOSED, KEY_SERVICE_DOWN -> "garboard keyring status";
             default -> "";
         };

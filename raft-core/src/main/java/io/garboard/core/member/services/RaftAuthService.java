@@ -127,6 +127,11 @@ final class RaftAuthService implements AuthService {
     }
 
     @Override
+    public boolean isEnabled() {
+        return authorization.state().isEnabled();
+    }
+
+    @Override
     public @Nullable EtcdError refusesAdministration(RequestContext context) {
         return authorization.refusesAdministration(context);
     }

@@ -2,7 +2,10 @@ package io.garboard.conformance.console;
 
 import io.garboard.conformance.harness.Await;
 import io.garboard.conformance.harness.Binaries;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import org.openqa.selenium.By;
 import org.openqa.selenium.NoSuchElementException;
 import org.openqa.selenium.StaleElementReferenceException;
@@ -21,6 +24,11 @@ final class Browser implements AutoCloseable {
 
     /** @param console the address that the pages are at */
     Browser(String console) {
+        this(console, Path.of(System.getProperty("user.home")));
+    }
+
+    /** The same with the certificates in {@code home}'s {@code .pki}. It shows the console one without asking. */
+    Browser(String console, Path home) {
         this.console = console;
         ChromeOptions options = new ChromeOptions()
                 .addArguments(
@@ -32,6 +40,11 @@ final class Browser implements AutoCloseable {
                         "--disable-component-update",
                         "--disable-sync",
                         "--lang=en-US");
+        options.setExperimentalOption(
+                "prefs",
+                Map.of(
+                        "profile.content_settings.exceptions.auto_select_certificate",
+                        Map.of(console + ",*", Map.of("setting", Map.of("filters", List.of(Map.of()))))));
         options.setBinary(Binaries.find("chromium").toFile());
         if (System.getProperty("user.name").equals("root")) {
             // It does not start as root otherwise.
@@ -40,6 +53,7 @@ final class Browser implements AutoCloseable {
         driver = new ChromeDriver(
                 new ChromeDriverService.Builder()
                         .usingDriverExecutable(Binaries.find("chromedriver").toFile())
+                        .withEnvironment(Map.of("HOME", home.toString()))
                         .build(),
                 options);
     }
@@ -70,6 +84,21 @@ final class Browser implements AutoCloseable {
 
     void click(String link) {
         driver.findElement(By.linkText(link)).click();
+    }
+
+    /** Presses an action's button, confirms, and returns what its card says when it is over. */
+    String perform(String title) {
+        await("main", title);
+        By button = By.xpath("//button[text()='" + title + "…']");
+        driver.findElement(button).click();
+        await("dialog", title);
+        driver.findElement(By.cssSelector("dialog button.go")).click();
+        String[] card = {""};
+        Await.until(PATIENCE, () -> card[0], () -> {
+            card[0] = driver.findElement(button).findElement(By.xpath("..")).getText();
+            return card[0].contains("Done") || card[0].contains("Failed");
+        });
+        return card[0];
     }
 
     void signIn(String name, String password) {
