@@ -1,7 +1,9 @@
 package io.garboard.backup;
 
+import io.garboard.core.backup.KeyHistory;
 import io.garboard.core.backup.Restore;
 import io.garboard.core.backup.SavedState;
+import io.garboard.core.backup.SurvivingRows;
 import io.garboard.core.backup.Workspace;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.encryption.member.RestoredEncryption;
@@ -74,16 +76,54 @@ public final class ChainReader {
             long compactRevisionMax,
             LongConsumer leftBytes)
             throws IOException, StorageException {
-        try (BackupDownload download = new BackupDownload(store, plan.chain(), work)) {
+        try (SurvivingRows survivors = survivors(plan, compactRevisionMax, leftBytes);
+                BackupDownload download = new BackupDownload(store, plan.chain(), work)) {
             Restore restore = new Restore(
                             download.parts(), plan.revision(), RestoredEncryption::merge, plan.replacedTimelines())
-                    .compacting(work, compactRevisionMax);
+                    .compacted(work, survivors);
             var unused = restore.into(engine, bumpRevisions, left -> leftBytes.accept(left + download.leftBytes()));
             RestorePlan done = plan;
             for (String warning : restore.warnings()) {
                 done = done.warning(warning);
             }
             return Result.of(done, restore.restoredEncryption());
+        }
+    }
+
+    /** Reads the files from before the chain's last compaction, for the first of two times. */
+    private SurvivingRows survivors(RestorePlan plan, long compactRevisionMax, LongConsumer leftBytes)
+            throws IOException {
+        long compacted = Math.min(compactRevisionMax, lastCompaction(plan));
+        List<BackupFile> earlier = plan.chain().stream()
+                .takeWhile(file -> file.after() + 1 < compacted)
+                .toList();
+        SurvivingRows survivors = new SurvivingRows(compacted, work.directory());
+        try (BackupDownload download = new BackupDownload(store, earlier, work)) {
+            long secondPassBytes = download.leftBytes();
+            for (int i = 0; i < earlier.size(); i++) {
+                leftBytes.accept(secondPassBytes + download.leftBytes());
+                try (SavedState state = download.next()) {
+                    survivors.add(state);
+                }
+            }
+            return survivors;
+        } catch (IOException | RuntimeException e) {
+            survivors.close();
+            throw e;
+        }
+    }
+
+    /** As the last change file has it that is restored whole; 0 if there is none. */
+    private long lastCompaction(RestorePlan plan) throws IOException {
+        BackupFile last = BackupHistory.end(plan.chain().stream()
+                .filter(file -> file.isFull() || file.revision() <= plan.revision())
+                .toList());
+        if (last.isFull()) {
+            return 0;
+        }
+        try (BackupDownload download = new BackupDownload(store, List.of(last), work);
+                SavedState state = download.next()) {
+            return KeyHistory.oldestRevision(state);
         }
     }
 

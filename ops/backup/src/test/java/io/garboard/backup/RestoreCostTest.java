@@ -89,8 +89,9 @@ class RestoreCostTest {
         List<Integer> rows = new ArrayList<>();
         new ChainReader(run.store, directory).restore(plan, engine, 0, left -> rows.add(rows(engine)));
         rows.add(rows(engine));
-        // The live keys, and two rounds of history.
-        assertThat(Collections.max(rows)).isBetween(2 * KEYS, 9 * KEYS);
+        // The live keys, and a round of history. No row is written to be deleted again.
+        assertThat(Collections.max(rows)).isBetween(2 * KEYS, 6 * KEYS);
+        assertThat(rows).isSorted();
     }
 
     private static int rows(InMemoryStorage engine) {

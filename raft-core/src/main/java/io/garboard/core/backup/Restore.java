@@ -95,7 +95,7 @@ public final class Restore {
     private long lastRevision;
     private boolean keepsAlarms;
     private @Nullable Workspace workspace;
-    private long compactRevisionMax;
+    private @Nullable SurvivingRows survivors;
 
     /** Of the first part: the member has to finish any later compaction. */
     private ByteString finishedCompaction = ByteString.EMPTY;
@@ -135,10 +135,10 @@ public final class Restore {
         return this;
     }
 
-    /** Repeats the compactions between the parts, as far as a revision, and stops before the disk is full. */
-    public Restore compacting(Workspace space, long revisionMax) {
+    /** Leaves out the rows that the cluster had compacted, and stops before the disk is full. */
+    public Restore compacted(Workspace space, SurvivingRows rows) {
         workspace = space;
-        compactRevisionMax = revisionMax;
+        survivors = rows;
         return this;
     }
 
@@ -162,12 +162,8 @@ public final class Restore {
             throws IOException, StorageException {
         ExecutorService commits = Executors.newSingleThreadExecutor();
         EngineLoader loader = new EngineLoader(engine, commits);
-        if (workspace != null && !workspace.isBesideMember()) {
-            loader.alone();
-        }
-        try (ReplayedCompaction compaction =
-                workspace == null ? null : new ReplayedCompaction(engine, loader, workspace.directory())) {
-            fill(loader, compaction, leftBytes);
+        try {
+            fill(loader, leftBytes);
             if (bumpRevisions > 0) {
                 // The target's own row is gone if it was a deletion that a compaction took.
                 bump(loader, (toRevision == Long.MAX_VALUE ? lastRevision : toRevision) + bumpRevisions);
@@ -212,9 +208,7 @@ public final class Restore {
         loader.put(Tables.META, SCHEDULED_COMPACTION.getBytes(US_ASCII), Revision.key(revision, 0));
     }
 
-    private void fill(EngineLoader loader, @Nullable ReplayedCompaction compaction, LongConsumer leftBytes)
-            throws IOException, StorageException {
-        long compacted = 0;
+    private void fill(EngineLoader loader, LongConsumer leftBytes) throws IOException {
         SavedState whole = null;
         SavedState next = null;
         try {
@@ -223,13 +217,6 @@ public final class Restore {
                 noteMeta(next);
                 if (!putChanges(loader, next, leftBytes)) {
                     break;
-                }
-                if (compaction != null) {
-                    long revision = Math.min(compactRevisionMax, KeyHistory.oldestRevision(next));
-                    if (whole != null && revision > compacted) {
-                        compaction.compactBefore(revision);
-                    }
-                    compacted = revision;
                 }
                 close(whole);
                 whole = next;
@@ -263,10 +250,12 @@ public final class Restore {
             if (revision > toRevision) {
                 isWhole[0] = false;
             } else if (revision > before) {
-                if (workspace != null) {
-                    workspace.claim(key.length + (long) value.remaining());
+                if (survivors == null || survivors.contains(key, value)) {
+                    if (workspace != null) {
+                        workspace.claim(key.length + (long) value.remaining());
+                    }
+                    loader.put(Tables.KEY, key, SavedState.bytes(value));
                 }
-                loader.put(Tables.KEY, key, SavedState.bytes(value));
                 lastRevision = revision;
             }
         });

@@ -15,7 +15,6 @@ public final class Workspace {
 
     private final Path directory;
     private final long reserveBytes;
-    private final boolean isBesideMember;
     private final AtomicLong uncheckedBytes = new AtomicLong();
 
     /** The fault is this machine's, so another backup file would not help. */
@@ -32,22 +31,8 @@ public final class Workspace {
     }
 
     public Workspace(Path directory, long reserveBytes) {
-        this(directory, reserveBytes, false);
-    }
-
-    private Workspace(Path directory, long reserveBytes, boolean isBesideMember) {
         this.directory = directory;
         this.reserveBytes = reserveBytes;
-        this.isBesideMember = isBesideMember;
-    }
-
-    /** On the volume of a member that serves. */
-    public static Workspace besideMember(Path directory, long reserveBytes) {
-        return new Workspace(directory, reserveBytes, true);
-    }
-
-    boolean isBesideMember() {
-        return isBesideMember;
     }
 
     public Path directory() {

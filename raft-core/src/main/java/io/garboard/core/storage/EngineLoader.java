@@ -21,16 +21,11 @@ public final class EngineLoader {
 
     private static final int BATCH_ROWS = 10_000;
 
-    /** Once rows are deleted, pages are reused, and each row can cost a disk write. A WAL fsync on that disk waits for them all. */
-    static final int SCATTERED_BATCH_ROWS = 250;
-
     /** Three copies of a batch can be on the heap, in half of a restore's share. */
     private static final long BATCH_BYTES = Math.min(8L << 20, HeapBudget.restoreBytes() / 6);
 
     private final StateMachineStorage engine;
     private final Executor commits;
-    private boolean sharesDisk = true;
-    private int batchRows = BATCH_ROWS;
     private WriteBatch batch = new WriteBatch();
     private CompletableFuture<Void> committed = CompletableFuture.completedFuture(null);
 
@@ -56,25 +51,14 @@ public final class EngineLoader {
         }
     }
 
-    /** Nobody is served from this disk, so the batches stay large. */
-    public void alone() {
-        sharesDisk = false;
-    }
-
     /** Adds a row. Keys of a table ascend. */
     public void put(Table table, byte[] key, byte[] value) throws EngineFailure {
         batch.put(table, key, value);
         commitIfFull();
     }
 
-    public void delete(Table table, byte[] key) throws EngineFailure {
-        batchRows = sharesDisk ? SCATTERED_BATCH_ROWS : BATCH_ROWS;
-        batch.delete(table, key);
-        commitIfFull();
-    }
-
     private void commitIfFull() throws EngineFailure {
-        if (batch.size() >= batchRows || batch.sizeBytes() >= BATCH_BYTES) {
+        if (batch.size() >= BATCH_ROWS || batch.sizeBytes() >= BATCH_BYTES) {
             try {
                 commit();
             } catch (StorageException e) {
@@ -85,14 +69,9 @@ public final class EngineLoader {
 
     /** Everything is on disk when it returns. */
     public void finish() throws StorageException {
-        flush();
-        engine.sync();
-    }
-
-    /** Everything can be read from the engine when it returns. */
-    public void flush() throws StorageException {
         commit();
         await();
+        engine.sync();
     }
 
     /** There will be no more rows; nothing is under way any more when it returns. */

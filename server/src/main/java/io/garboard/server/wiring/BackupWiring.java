@@ -10,6 +10,7 @@ import io.garboard.core.datadir.Engines;
 import io.garboard.core.datadir.Name;
 import io.garboard.core.member.RaftMember;
 import io.garboard.proxy.metrics.MetricsRegistry;
+import io.garboard.proxy.tls.NativeCrypto;
 import io.garboard.server.config.ConfigException;
 import io.garboard.server.config.ServerConfig;
 import io.garboard.server.launch.DataDirectory;
@@ -55,6 +56,11 @@ final class BackupWiring implements AutoCloseable {
             BackupProviders providers = OtherProviders.backups(pluginDir);
             BackupConfig config = BackupConfig.read(file, providers);
             config.warnings().forEach(warning -> LOG.warn("--backup-config: {}", warning));
+            if (config.keyService().isPresent()) {
+                // The JDK never compiles its AES-GCM for so few, large calls: it would take a quarter of a full
+                // backup's CPU.
+                var unused = NativeCrypto.install();
+            }
             return new BackupWiring(config, providers.open(config));
         } catch (IOException | ConfigException e) {
             throw new StartException("--backup-config: " + e.getMessage(), e);

@@ -29,7 +29,7 @@ final class SideRestore {
         long sizeBytes = KeptCopiesMonitor.sizeBytes(List.of(data.dir().path(Name.STORAGE)));
         ScratchPages pages = new ScratchPages(scratch, TestRestoration.ROOM_FACTOR * sizeBytes);
         try (pages) {
-            return task.run(Workspace.besideMember(scratch, WAL_BYTES + sizeBytes / 2));
+            return task.run(new Workspace(scratch, WAL_BYTES + sizeBytes / 2));
         } catch (StorageException e) {
             throw new IOException(e.getMessage(), e);
         }
