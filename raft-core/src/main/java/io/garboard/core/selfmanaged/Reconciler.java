@@ -88,7 +88,8 @@ public final class Reconciler {
 
     /** No cluster has replaced the data of a claimed member, so that is not marked as obsolete. */
     public static void recordRemoval(DataDir dir) throws IOException {
-        if (dir.suffixes(Name.CLAIMED).isEmpty()) {
+        // kubeadm reset empties the directory under the running member, and kubeadm join refuses one that has any file.
+        if (dir.hasWal() && dir.suffixes(Name.CLAIMED).isEmpty()) {
             dir.add(Name.OBSOLETE);
         }
     }

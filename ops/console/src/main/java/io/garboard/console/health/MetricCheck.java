@@ -100,11 +100,7 @@ public final class MetricCheck implements Check {
                 found.accept(rule.problem);
             }
         }
-        if (historyFills(
-                metrics.value("garboard_quota_history_bytes"), metrics.value("etcd_server_quota_backend_bytes"))) {
-            found.accept(ProblemCode.HISTORY_FILLS_QUOTA.of(
-                    "Old revisions take over half of the quota, and only a compaction frees them"));
-        } else if (isNearlyFull("garboard_quota_used_bytes", "etcd_server_quota_backend_bytes")) {
+        if (isNearlyFull("garboard_quota_used_bytes", "etcd_server_quota_backend_bytes")) {
             found.accept(ProblemCode.QUOTA_NEARLY_FULL.of("The store uses over 80 % of its quota"));
         }
         if (isNearlyFull("garboard_index_heap_bytes", "garboard_index_heap_limit_bytes")) {
@@ -122,10 +118,6 @@ public final class MetricCheck implements Check {
                         .about(use)));
         metrics.series("garboard_tls_expiry_timestamp_seconds")
                 .forEach((labels, seconds) -> checkExpiry(labels, Instant.ofEpochSecond(seconds.longValue()), found));
-    }
-
-    static boolean historyFills(double historyBytes, double quotaBytes) {
-        return quotaBytes > 0 && historyBytes > quotaBytes / 2;
     }
 
     private boolean isNearlyFull(String used, String limit) {
