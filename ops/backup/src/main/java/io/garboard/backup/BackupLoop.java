@@ -46,7 +46,7 @@ final class BackupLoop implements AutoCloseable {
     /** Empty if the last attempt succeeded. */
     String error() {
         String error = lastError;
-        return error.isEmpty() ? "" : name + ": " + error.replaceFirst("^java\\.io\\.IOException: ", "");
+        return error.isEmpty() ? "" : name + ": " + error.replaceFirst("^[\\w.]*\\.(IO|Outage)Exception: ", "");
     }
 
     long failures() {

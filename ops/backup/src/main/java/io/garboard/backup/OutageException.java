@@ -10,10 +10,4 @@ public final class OutageException extends IOException {
     public OutageException(String message, Throwable cause) {
         super(message, cause);
     }
-
-    /** For the log and the list of problems. */
-    @Override
-    public String toString() {
-        return String.valueOf(getMessage());
-    }
 }

@@ -152,7 +152,7 @@ class OutageTest implements TestRestore.Restorer {
                         .as(round)
                         .isTrue();
 
-                assertThat(check() && check()).as(round).isTrue();
+                assertThat(List.of(check(), check())).as(round).containsOnly(true);
                 assertThat(Instant.ofEpochMilli(task.provenMillis())).as(round).isEqualTo(run.now);
                 assertThat(List.of(task.failedTests(), task.gaps(), (long) task.unreadableFiles()))
                         .as(round)

@@ -35,9 +35,13 @@ public final class MemberCheck implements Check {
         checkDisk(found);
         member.alarms().forEach(alarm -> found.accept(of(alarm)));
         long suggestedBytes = member.metrics().value(MemberMetric.SUGGESTED_MEMORY_BYTES);
+        long quotaBytes = member.metrics().value(MemberMetric.QUOTA_BYTES);
         boolean needsCompaction =
-                MetricCheck.historyFills((double) member.metrics().value(MemberMetric.QUOTA_HISTORY_BYTES), (double)
-                        member.metrics().value(MemberMetric.QUOTA_BYTES));
+                quotaBytes > 0 && member.metrics().value(MemberMetric.QUOTA_HISTORY_BYTES) > quotaBytes / 2;
+        if (needsCompaction) {
+            found.accept(ProblemCode.HISTORY_FILLS_QUOTA.of(
+                    "Old revisions take over half of the quota, and only a compaction frees them"));
+        }
         for (WriteRefusal refusal : member.metrics().refusals()) {
             Problem problem = of(refusal, suggestedBytes);
             found.accept(

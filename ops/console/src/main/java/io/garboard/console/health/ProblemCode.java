@@ -125,7 +125,7 @@ public enum ProblemCode {
             Severity.WARNING,
             0,
             "troubleshooting.md#quota-exceeded",
-            "Delete what is not needed, or raise --quota-backend-bytes."),
+            "Compact, delete what is not needed, or raise --quota-backend-bytes."),
     MEMORY_NEARLY_FULL(
             Severity.WARNING, 0, "troubleshooting.md#quota-exceeded", "Delete keys, or raise the memory limit."),
     CERTIFICATE_EXPIRING(
