@@ -185,7 +185,11 @@ record ClusterPolicy(ManagedStatus own, String finding, boolean mayRun, ClusterG
 
     /** Another member may have a store of its own, with a newer state. */
     private @Nullable Waiting backupsElsewhere(Backups.Listing listing) {
-        for (ManagedStatus peer : peers().where(ManagedStatus::hasBackups)) {
+        for (ManagedMember other : goal.except(own.getName())) {
+            ManagedStatus peer = peers().of(other);
+            if (peer == null || !peer.hasBackups()) {
+                continue;
+            }
             StoredBackups stored = peer.getBackups();
             if (!stored.getError().isEmpty()) {
                 return new Waiting(

@@ -57,7 +57,9 @@ class SelfManagedTest extends SelfManagedMembers {
         Await.eagerly(
                 PATIENCE,
                 this::logs,
-                () -> Files.exists(setAside) || second.log().split("ready to serve client", -1).length > 2);
+                // The log is written asynchronously, and a kill loses its last lines.
+                () -> (Files.exists(setAside) && second.log().contains("setting this member's data aside"))
+                        || second.log().split("ready to serve client", -1).length > 2);
         second.kill();
         assertThat(second.log()).contains("setting this member's data aside");
         start(second);
