@@ -27,6 +27,9 @@ final class RepeatFilter extends Filter<ILoggingEvent> {
     static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private static final Logger LOG = LoggerFactory.getLogger(RepeatFilter.class);
+    /** It limits its own failures, and twenty harmless changes must not hide a grant of the root role. */
+    private static final String ACCESS_LOG = "io.garboard.proxy.call.AccessLog";
+
     private static final int KINDS_MAX = 1_000;
 
     private record Kind(String logger, String pattern, String thrown) {}
@@ -52,6 +55,9 @@ final class RepeatFilter extends Filter<ILoggingEvent> {
 
     @Override
     public FilterReply decide(ILoggingEvent event) {
+        if (ACCESS_LOG.equals(event.getLoggerName())) {
+            return FilterReply.NEUTRAL;
+        }
         IThrowableProxy thrown = event.getThrowableProxy();
         Kind kind = new Kind(event.getLoggerName(), String.valueOf(event.getMessage()), place(thrown));
         int max = thrown == null ? LINES : STACK_TRACES;

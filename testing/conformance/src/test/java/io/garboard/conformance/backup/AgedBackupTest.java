@@ -49,6 +49,10 @@ class AgedBackupTest {
     private static final Duration PATIENCE = Duration.ofMinutes(10);
     private static final int NODES = Integer.getInteger("nodes", 100);
     private static final Duration AGE = Duration.ofHours(Integer.getInteger("hours", 2));
+
+    /** Idle time in the middle of a short run, after which a self-test is due. */
+    private static final Duration PAUSE = Duration.ofHours(AGE.toHours() > 12 ? 0 : 12);
+
     private static final String DELETED = "/registry/secrets/shop/token";
 
     @TempDir
@@ -70,7 +74,7 @@ class AgedBackupTest {
         String[] flags = {"--self-managed", "--data-dir=" + data, keys.flag(), backups};
         try (WrongClock clock = found.get();
                 ServerProcess member = smallMember()) {
-            clock.set(AGE.negated());
+            clock.set(AGE.plus(PAUSE).negated());
             member.environment(clock.environment());
             member.startWithoutWaiting(flags);
             member.awaitReady();
@@ -146,7 +150,10 @@ class AgedBackupTest {
                     etcdctl.insist("del", DELETED);
                 }
                 long revision = writes.round();
-                clock.set(ClusterWrites.ROUND.multipliedBy(round).minus(AGE));
+                clock.set(ClusterWrites.ROUND
+                        .multipliedBy(round)
+                        .minus(AGE)
+                        .minus(round < rounds / 2 ? PAUSE : Duration.ZERO));
                 awaitSaved(member, revision);
                 if (round % 12 == 0) {
                     System.out.printf("hour %d: %d MiB written%n", round / 12, writes.bytes() >> 20);
