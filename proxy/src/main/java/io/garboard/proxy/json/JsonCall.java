@@ -55,7 +55,6 @@ final class JsonCall<I extends Message, O extends MessageLite> extends HttpCall<
         return value != null && value.chars().allMatch(c -> c >= ' ' && c <= '~') ? value : null;
     }
 
-    /** Who is not known by a certificate may not do more than others because of it, either. */
     @Override
     protected boolean takeNext() {
         ByteBuf value = values.next();
