@@ -11,7 +11,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Has the next segment's file ready, filled with zeros, before it is needed, so that no append waits for that; and deletes
- * old ones on the side. If preparation fails or is too slow, a small file is made on the spot.
+ * old ones on the side. If none is ready when one is needed, a small file is made on the spot.
  *
  * <p>{@link #allocate}, {@link #delete} and {@link #close} are for the log's thread; the rest runs on the executor.
  */
@@ -55,6 +55,11 @@ final class SegmentAllocator {
         }
         prepareNext();
         return blank;
+    }
+
+    /** Whether the next file is on its way. */
+    synchronized boolean isPreparing() {
+        return preparing;
     }
 
     private synchronized @Nullable Blank takeReady() {

@@ -121,6 +121,15 @@ final class SegmentChain implements Closeable {
         return size;
     }
 
+    /**
+     * Whether a frame goes into the last segment. That grows while the next one is being prepared, up to twice a segment's size:
+     * a small segment would cost four fsyncs, just when the disk is busy.
+     */
+    boolean lastTakes(long frameBytes) {
+        long grownBytesMax = Math.min(2 * options.segmentBytes(), WalOptions.SEGMENT_BYTES_MAX);
+        return last().hasRoomFor(frameBytes) || (last().end() + frameBytes <= grownBytesMax && allocator.isPreparing());
+    }
+
     /** Begins the next segment. What is in those before it has been forced. */
     void add(Segment.Header header) throws IOException {
         Unpublished next = prepare(header);

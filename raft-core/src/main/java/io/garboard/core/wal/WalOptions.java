@@ -11,10 +11,12 @@ package io.garboard.core.wal;
  */
 public record WalOptions(long segmentBytes, long smallSegmentBytes, long cacheBytes, boolean force) {
 
+    static final long SEGMENT_BYTES_MAX = 1L << 30;
+
     public static final WalOptions DEFAULT = new WalOptions(64L << 20, 4L << 20, 32L << 20, true);
 
     public WalOptions {
-        if (smallSegmentBytes < 4096 || segmentBytes < smallSegmentBytes || segmentBytes > 1L << 30) {
+        if (smallSegmentBytes < 4096 || segmentBytes < smallSegmentBytes || segmentBytes > SEGMENT_BYTES_MAX) {
             throw new IllegalArgumentException("segmentBytes: " + segmentBytes + ", smallSegmentBytes: "
                     + smallSegmentBytes + " (expected: 4096 <= small <= segment <= 1 GiB)");
         }

@@ -266,7 +266,7 @@ public final class WriteAheadLog implements LogReader, Closeable {
     /** Entries that cut back below a segment's start belong into a new one, which then says so in its header. */
     private boolean mustRoll(List<Entry> entries, long frameBytes) {
         Segment segment = segments.last();
-        return !segment.hasRoomFor(frameBytes)
+        return !segments.lastTakes(frameBytes)
                 || (!entries.isEmpty()
                         && entries.get(0).index() <= segment.header().start().index());
     }

@@ -16,6 +16,7 @@ import io.garboard.core.raft.LogPosition;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.ExecutorService;
@@ -56,6 +57,28 @@ class WriteAheadLogTest {
         log.append(List.of(), state(1, 20), false);
         assertThat(fixture.disk.forces() - before).isEqualTo(1);
         assertThat(log.bytesWritten()).isPositive();
+    }
+
+    @Test
+    void aSegmentGrowsWhileTheNextIsPrepared() throws IOException {
+        List<Runnable> background = new ArrayList<>();
+        WalEnvironment environment =
+                new WalEnvironment(fixture.disk, background::add, new SplittableRandom(1), DurationObserver.NONE);
+        WriteAheadLog log =
+                WriteAheadLog.create(environment, DIRECTORY, WalFixture.IDENTITY, LogPosition.START, WalFixture.SMALL);
+        int before = fixture.disk.forces();
+        for (int i = 1; i <= 4; i++) {
+            log.append(List.of(entry(i, 1, 3_000)), state(1, 0), true);
+        }
+        assertThat(fixture.disk.forces() - before).isEqualTo(4);
+        assertThat(fixture.disk.segments(DIRECTORY)).hasSize(1);
+
+        background.remove(0).run();
+        log.append(List.of(entry(5, 1, 3_000)), state(1, 0), true);
+        assertThat(fixture.disk.segments(DIRECTORY)).hasSize(2);
+
+        fixture.disk.killProcess();
+        assertThat(all(fixture.open())).isEqualTo(entries(1, 5, 1, 3_000));
     }
 
     @Test
