@@ -18,6 +18,8 @@ import java.util.function.LongSupplier;
  */
 final class ScheduledCompactions {
 
+    private static final long ENGINE_POLL_NANOS = 1_000_000;
+
     private record Waiter(long revision, PendingCommand command) {}
 
     private final MvccStore store;
@@ -69,6 +71,9 @@ final class ScheduledCompactions {
             // A snapshot may have ended it.
             started = false;
             return Long.MAX_VALUE;
+        }
+        if (!storage.hasRoomForCompaction()) {
+            return Math.max(intervalNanos, ENGINE_POLL_NANOS);
         }
         boolean more = timedStep();
         nextStepNanos = nanoClock.getAsLong() + intervalNanos;

@@ -91,6 +91,14 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
         return pending.hasRoom();
     }
 
+    /**
+     * Whether a compaction may delete more. While the engine is busy it only keeps pace with the writes, which need the room. Apply
+     * loop.
+     */
+    public boolean hasRoomForCompaction() {
+        return pending.isOnlyLive() || pending.hasFewDeletions();
+    }
+
     /** Whether the engine has refused what waits, rather than being slow. Any thread. */
     public boolean isRefused() {
         return commits.isRefused();

@@ -67,6 +67,11 @@ final class PendingRows {
         return live.rows >= limits.rowsMax() || live.sizeBytes >= limits.sizeBytesMax();
     }
 
+    /** Whether the live batch has fewer than two deletions for each of its other rows. */
+    boolean hasFewDeletions() {
+        return live.deletions < 2 * (live.rows - live.deletions);
+    }
+
     /** Whether the engine has every frozen batch. */
     boolean isOnlyLive() {
         return batches.length == 1;
@@ -186,6 +191,7 @@ final class PendingRows {
         private final List<ConcurrentSkipListMap<byte[], byte[]>> maps = new ArrayList<>(Tables.ALL.size());
         AppliedPosition applied;
         private int rows;
+        private int deletions;
         /** Written by the apply loop alone, read by any thread. */
         private volatile long sizeBytes;
         /** The size of the engine's rows; set when this becomes the oldest batch. */
@@ -213,6 +219,7 @@ final class PendingRows {
 
         void delete(Table table, byte[] key) {
             maps.get(table.id()).put(key, DELETED);
+            deletions++;
             grow(key.length);
         }
 

@@ -20,10 +20,8 @@ class ScheduledCompactionsTest {
     private static final int STEPS = 6;
     private static final long INTERVAL_NANOS = ApplyConfig.DEFAULT.compactionIntervalNanos();
 
-    @Test
-    void stepsRestAlsoIfTheLoopDoesNot() throws Exception {
-        StateFixture member =
-                new StateFixture(1, new MemoryEngines(), new FaultDisk(), PeerNetwork.NONE, BufferLimits.DEFAULT);
+    private static StateFixture compacting(BufferLimits limits) throws Exception {
+        StateFixture member = new StateFixture(1, new MemoryEngines(), new FaultDisk(), PeerNetwork.NONE, limits);
         List<Command> commands = new ArrayList<>();
         for (int i = 0; i < REVISIONS; i++) {
             commands.add(Command.newBuilder()
@@ -34,6 +32,34 @@ class ScheduledCompactionsTest {
                 .setCompaction(CompactionRequest.newBuilder().setRevision(REVISIONS))
                 .build());
         member.apply(1, 1, commands);
+        return member;
+    }
+
+    @Test
+    void aBusyEngineLeavesItsRoomToWrites() throws Exception {
+        StateFixture member = compacting(new BufferLimits(1_000, 1 << 20, 2));
+        member.threads.runAll();
+        // Nothing is committed while the WAL is behind.
+        member.storage.walDurable(0);
+        for (int i = 0; i < 10 * STEPS; i++) {
+            member.state.maintain();
+            member.threads.advanceTo(member.threads.nanoTime() + INTERVAL_NANOS);
+            member.threads.runAll();
+            assertThat(member.storage.hasRoom()).isTrue();
+        }
+
+        member.storage.walDurable(Long.MAX_VALUE);
+        for (int i = 0; i < 10 * STEPS; i++) {
+            member.state.maintain();
+            member.threads.advanceTo(member.threads.nanoTime() + INTERVAL_NANOS);
+            member.threads.runAll();
+        }
+        assertThat(member.store.finishedCompactRevision()).isEqualTo(REVISIONS);
+    }
+
+    @Test
+    void stepsRestAlsoIfTheLoopDoesNot() throws Exception {
+        StateFixture member = compacting(BufferLimits.DEFAULT);
 
         int rests = 0;
         while (member.store.isCompacting()) {
