@@ -1,6 +1,7 @@
 package io.garboard.server.plugin;
 
 import io.garboard.spi.backup.BackupStore;
+import io.garboard.spi.storage.ReadView;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.InvocationTargetException;
@@ -13,30 +14,42 @@ import org.jspecify.annotations.Nullable;
  */
 record PluginContext(ClassLoader loader) {
 
-    interface Call<T, E extends Throwable> {
+    interface Call<T extends @Nullable Object, E extends Throwable> {
         T run() throws E;
     }
 
-    private interface Action {
-        void run() throws IOException;
+    interface Action<E extends Throwable> {
+        void run() throws E;
     }
 
-    <T, E extends Throwable> T call(Call<T, E> call) throws E {
-        Thread thread = Thread.currentThread();
-        ClassLoader before = thread.getContextClassLoader();
-        thread.setContextClassLoader(loader);
+    <T extends @Nullable Object, E extends Throwable> T call(Call<T, E> call) throws E {
+        ClassLoader before = enter();
         try {
             return call.run();
         } finally {
-            thread.setContextClassLoader(before);
+            leave(before);
         }
     }
 
-    private void run(Action action) throws IOException {
-        var unused = call(() -> {
+    <E extends Throwable> void run(Action<E> action) throws E {
+        ClassLoader before = enter();
+        try {
             action.run();
-            return true;
-        });
+        } finally {
+            leave(before);
+        }
+    }
+
+    /** Returns the argument for {@link #leave}. */
+    private @Nullable ClassLoader enter() {
+        Thread thread = Thread.currentThread();
+        ClassLoader before = thread.getContextClassLoader();
+        thread.setContextClassLoader(loader);
+        return before;
+    }
+
+    private static void leave(@Nullable ClassLoader before) {
+        Thread.currentThread().setContextClassLoader(before);
     }
 
     <T> T wrap(Class<T> spi, Object target) {
@@ -53,7 +66,9 @@ record PluginContext(ClassLoader loader) {
     }
 
     private @Nullable Object wrapResult(Class<?> type, @Nullable Object result) {
-        if (result instanceof BackupStore.NewFile file) {
+        if (type == ReadView.class && result instanceof ReadView view) {
+            return new PluginReadView(this, view);
+        } else if (result instanceof BackupStore.NewFile file) {
             return upload(file);
         } else if (result instanceof InputStream file) {
             return download(file);

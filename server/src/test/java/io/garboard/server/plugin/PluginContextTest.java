@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.garboard.core.storage.Tables;
 import io.garboard.spi.storage.ReadView;
+import io.garboard.spi.storage.RowCursor;
 import io.garboard.spi.storage.StateMachineStorage;
 import io.garboard.spi.storage.StateMachineStorageProvider;
 import io.garboard.spi.storage.StorageConfig;
 import io.garboard.spi.storage.StorageException;
 import io.garboard.spi.storage.WriteBatch;
+import java.lang.reflect.Method;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -19,6 +21,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class PluginContextTest {
+
+    /** A method that is added to the SPI would otherwise run its default, and not the plug-in's. */
+    @Test
+    void theDelegatesCoverEveryMethod() throws Exception {
+        for (Method method : ReadView.class.getDeclaredMethods()) {
+            assertThat(PluginReadView.class.getDeclaredMethod(method.getName(), method.getParameterTypes()))
+                    .isNotNull();
+        }
+        for (Method method : RowCursor.class.getDeclaredMethods()) {
+            assertThat(PluginReadView.Cursor.class.getDeclaredMethod(method.getName(), method.getParameterTypes()))
+                    .isNotNull();
+        }
+    }
 
     @Test
     void whatAPluginReturnsIsCalledWithItsClassLoaderToo(@TempDir Path directory) throws Exception {
@@ -39,10 +54,16 @@ class PluginContextTest {
                     seen.add(Thread.currentThread().getContextClassLoader());
                     return ByteBuffer.allocate(size);
                 });
+                RowCursor cursor = view.scan(Tables.META, new byte[0], null);
+                assertThat(cursor.next()).isTrue();
+                cursor.value(size -> {
+                    seen.add(Thread.currentThread().getContextClassLoader());
+                    return ByteBuffer.allocate(size);
+                });
             }
             assertThatThrownBy(() -> provider.open(config)).isInstanceOf(StorageException.class);
         }
-        assertThat(seen).containsExactly(plugin);
+        assertThat(seen).containsExactly(plugin, plugin);
         assertThat(Thread.currentThread().getContextClassLoader()).isSameAs(host);
     }
 }
