@@ -23,7 +23,7 @@ final class LmdbRowCursor implements RowCursor {
     private final LmdbReadView view;
     private final Dbi<NativeBytes> table;
     private final Cursor<NativeBytes> cursor;
-    private final Prefetch prefetch = new Prefetch();
+    private final Prefetch prefetch = Prefetch.ofScan();
     private final byte[] fromInclusive;
     private final byte @Nullable [] toExclusive;
 

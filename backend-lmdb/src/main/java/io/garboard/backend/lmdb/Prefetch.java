@@ -3,8 +3,6 @@ package io.garboard.backend.lmdb;
 import static io.garboard.backend.lmdb.MappedPages.PAGE_BYTES;
 import static io.garboard.backend.lmdb.MappedPages.REQUEST_BYTES;
 
-import java.util.concurrent.locks.Lock;
-import java.util.concurrent.locks.ReentrantLock;
 import org.lmdbjava.Cursor;
 import org.lmdbjava.Dbi;
 import org.lmdbjava.GetOp;
@@ -13,12 +11,10 @@ import org.lmdbjava.Txn;
 /**
  * Reads ahead for one list or scan. The map has readahead off, since that reads dozens of unrelated rows with each one.
  *
- * <p>All lists and scans of the process take turns, of a few requests each. So whatever the disk's speed, another read waits for
- * no more than those, and for one page or window of each scan. Confined to the holder of its transaction.
+ * <p>All lists and scans take {@link DiskTurns turns}. So whatever the disk's speed, another read waits for no more than one of
+ * those, and for one page or window of each scan. Confined to the holder of its transaction.
  */
 final class Prefetch {
-
-    private static final int REQUESTS_MAX = 8;
 
     /** Reading a gap this small costs less than another request. */
     private static final int GAP_BYTES_MAX = 32 << 10;
@@ -28,10 +24,10 @@ final class Prefetch {
 
     private static final int WINDOW_BYTES = 2 * REQUEST_BYTES;
     private static final int ROWS_AHEAD = 256;
-    private static final Lock TURN = new ReentrantLock(true);
 
-    private final long[] starts = new long[REQUESTS_MAX];
-    private final long[] ends = new long[REQUESTS_MAX];
+    private final boolean forList;
+    private final long[] starts;
+    private final long[] ends;
     private int requests;
 
     /** How many of a scan's next values have been read. */
@@ -43,6 +39,21 @@ final class Prefetch {
     // Since the walk last jumped.
     private long runStart;
     private long usedBytes;
+
+    private Prefetch(boolean forList, int requestsMax) {
+        this.forList = forList;
+        this.starts = new long[requestsMax];
+        this.ends = new long[requestsMax];
+    }
+
+    static Prefetch ofList(int rows) {
+        return new Prefetch(
+                true, Math.min(Math.max(rows, DiskTurns.REQUESTS_MIN), DiskTurns.OF_PROCESS.listRequests()));
+    }
+
+    static Prefetch ofScan() {
+        return new Prefetch(false, DiskTurns.REQUESTS_MIN);
+    }
 
     /** For each row of a walk in key order. Where the next leaves are is not known, so they are read ahead only if they seem to follow. */
     void passed(NativeBytes key) {
@@ -91,7 +102,7 @@ final class Prefetch {
         try (Cursor<NativeBytes> ahead = table.openCursor(txn)) {
             long bytes = 0;
             boolean onRow = ahead.get(key, GetOp.MDB_SET_KEY);
-            for (int i = 0; onRow && i < ROWS_AHEAD && requests < REQUESTS_MAX && bytes < 2 * WINDOW_BYTES; i++) {
+            for (int i = 0; onRow && i < ROWS_AHEAD && requests < starts.length && bytes < 2 * WINDOW_BYTES; i++) {
                 if (MappedPages.hasOwnPages(ahead.val())) {
                     want(ahead.val());
                     bytes += ahead.val().sizeBytes();
@@ -128,7 +139,7 @@ final class Prefetch {
             ends[last] = Math.max(ends[last], end);
             return;
         }
-        if (requests == REQUESTS_MAX) {
+        if (requests == starts.length) {
             flush();
         }
         starts[requests] = start;
@@ -140,17 +151,21 @@ final class Prefetch {
         if (requests == 0) {
             return;
         }
-        TURN.lock();
-        try {
-            for (int i = 0; i < requests; i++) {
-                MappedPages.request(starts[i], ends[i]);
-            }
-            for (int i = 0; i < requests; i++) {
-                MappedPages.await(ends[i] - 1, ends[i]);
-            }
-        } finally {
-            requests = 0;
-            TURN.unlock();
+        if (forList) {
+            DiskTurns.OF_PROCESS.readForList(requests, this::read);
+        } else {
+            DiskTurns.OF_PROCESS.readForScan(this::read);
+        }
+    }
+
+    private void read() {
+        int count = requests;
+        requests = 0;
+        for (int i = 0; i < count; i++) {
+            MappedPages.request(starts[i], ends[i]);
+        }
+        for (int i = 0; i < count; i++) {
+            MappedPages.await(ends[i] - 1, ends[i]);
         }
     }
 }

@@ -71,7 +71,7 @@ final class RowBatch {
      */
     int find(Reader reader, Dbi<NativeBytes> table) {
         int found = order.length;
-        Prefetch prefetch = new Prefetch();
+        Prefetch prefetch = Prefetch.ofList(order.length);
 
         int large = 0;
         for (long place : order) {

@@ -44,7 +44,7 @@ final class RowCopy {
     private final NativeBytes key = new NativeBytes();
     private int copying;
 
-    private final Prefetch prefetch = new Prefetch();
+    private final Prefetch prefetch = Prefetch.ofScan();
     private boolean atEnd;
     private TouchedKeys touched = new TouchedKeys();
     private int broughtOver;

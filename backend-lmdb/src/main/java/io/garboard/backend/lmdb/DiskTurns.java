@@ -1,0 +1,73 @@
+package io.garboard.backend.lmdb;
+
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
+
+/**
+ * Lets lists and scans read ahead one at a time, for about three milliseconds each, so that any other read waits no longer. While a
+ * list reads, a scan gets a quarter of the time. Thread-safe.
+ */
+final class DiskTurns {
+
+    static final int REQUESTS_MIN = 8;
+    static final int REQUESTS_MAX = 64;
+
+    static final DiskTurns OF_PROCESS = new DiskTurns(System::nanoTime, LockSupport::parkNanos);
+
+    private static final long TURN_NANOS = 3_000_000;
+    private static final long PAUSE_NANOS_MAX = 100_000_000;
+
+    private final Lock turn = new ReentrantLock(true);
+    private final LongSupplier clock;
+    private final LongConsumer pause;
+
+    /** The average for one request. It changes slowly, since a volume with an IOPS limit is fast until it stalls. */
+    private volatile long requestNanos = TURN_NANOS / REQUESTS_MIN;
+
+    private volatile long listReadUntilNanos;
+
+    DiskTurns(LongSupplier clock, LongConsumer pause) {
+        this.clock = clock;
+        this.pause = pause;
+        this.listReadUntilNanos = clock.getAsLong() - PAUSE_NANOS_MAX;
+    }
+
+    /** How many requests of a list fit into a turn. */
+    int listRequests() {
+        return (int) Math.max(REQUESTS_MIN, Math.min(REQUESTS_MAX, TURN_NANOS / Math.max(1, requestNanos)));
+    }
+
+    void readForList(int requests, Runnable read) {
+        turn.lock();
+        try {
+            long tookNanos = timed(read);
+            long average = requestNanos;
+            requestNanos = average + (tookNanos - requests * average) / (16 * REQUESTS_MAX);
+            listReadUntilNanos = clock.getAsLong();
+        } finally {
+            turn.unlock();
+        }
+    }
+
+    void readForScan(Runnable read) {
+        long tookNanos;
+        turn.lock();
+        try {
+            tookNanos = timed(read);
+        } finally {
+            turn.unlock();
+        }
+        if (clock.getAsLong() - tookNanos - listReadUntilNanos < PAUSE_NANOS_MAX) {
+            pause.accept(Math.min(3 * tookNanos, PAUSE_NANOS_MAX));
+        }
+    }
+
+    private long timed(Runnable read) {
+        long beginNanos = clock.getAsLong();
+        read.run();
+        return clock.getAsLong() - beginNanos;
+    }
+}
