@@ -113,7 +113,8 @@ public final class HttpPeerNetwork implements PeerNetwork {
                 new SplittableRandom());
         PeerLinks links = new PeerLinks(context);
         PeerServices services = new PeerServices(context, links, status);
-        PeerListeners opened = new PeerListeners(config, tls, blocking, services::install);
+        // On the thread that sends, so that a reply needs no other.
+        PeerListeners opened = new PeerListeners(config, tls, clients.loop().parent(), blocking, services::install);
         listeners = opened;
         running = new Running(
                 links, new PeerCalls(context, links), new OutboundSnapshots(context, links), services.streams());

@@ -4,6 +4,7 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 
 import com.linecorp.armeria.common.util.EventLoopGroups;
 import io.garboard.proxy.tls.PeerTls;
+import io.garboard.proxy.transport.EventLoops;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import java.util.List;
@@ -15,7 +16,7 @@ final class PeerClients {
     private final PeerConfig.Timing timing;
     private final @Nullable PeerTls tls;
     /** One thread for the streams and calls, one for snapshots. */
-    private final EventLoopGroup messageLoop = EventLoopGroups.newEventLoopGroup(1, "garboard-peers", true);
+    private final EventLoopGroup messageLoop = new EventLoops(1, "garboard-peers").group();
 
     private final EventLoopGroup snapshotLoop = EventLoopGroups.newEventLoopGroup(1, "garboard-peer-snapshots", true);
 

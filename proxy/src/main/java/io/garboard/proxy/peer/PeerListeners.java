@@ -14,6 +14,7 @@ import io.garboard.proxy.transport.OpenConnections;
 import io.garboard.proxy.transport.PingPolicy;
 import io.garboard.proxy.transport.SocketOptions;
 import io.micrometer.core.instrument.composite.CompositeMeterRegistry;
+import io.netty.channel.EventLoopGroup;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -29,7 +30,6 @@ final class PeerListeners {
 
     private static final Logger LOG = LoggerFactory.getLogger(PeerListeners.class);
 
-    private static final int THREADS = 2;
     private static final int FRAME_BYTES = 1 << 20;
     private static final int STREAM_WINDOW_BYTES = 4 << 20;
     private static final int CONNECTION_WINDOW_BYTES = 16 << 20;
@@ -48,11 +48,18 @@ final class PeerListeners {
     private final Consumer<ServerBuilder> services;
     private final OpenConnections openConnections =
             new OpenConnections(ConnectionLimits.DEFAULT.withMaxConnections(MAX_CONNECTIONS));
-    private final EventLoops eventLoops = new EventLoops(THREADS, "garboard-peer-server");
+    private final EventLoopGroup loop;
     private @Nullable Server server;
     private List<ListenUrl> urls = List.of();
 
-    PeerListeners(PeerConfig config, @Nullable PeerTls tls, Executor blocking, Consumer<ServerBuilder> services) {
+    /** @param loop serves the connections, and is the caller's to end */
+    PeerListeners(
+            PeerConfig config,
+            @Nullable PeerTls tls,
+            EventLoopGroup loop,
+            Executor blocking,
+            Consumer<ServerBuilder> services) {
+        this.loop = loop;
         this.config = config;
         this.tls = tls;
         this.blocking = blocking;
@@ -77,7 +84,7 @@ final class PeerListeners {
 
     private Server build(List<ListenUrl> wanted) throws IOException {
         ServerBuilder builder = Server.builder()
-                .workerGroup(eventLoops.group(), false)
+                .workerGroup(loop, false)
                 .bossGroupFactory(EventLoops::acceptor)
                 // The library's own meters are not wanted: etcd's take their place.
                 .meterRegistry(new CompositeMeterRegistry())
@@ -126,6 +133,5 @@ final class PeerListeners {
         if (server != null) {
             server.stop().join();
         }
-        var unused = eventLoops.close();
     }
 }

@@ -5,6 +5,7 @@ import com.linecorp.armeria.common.HttpStatus;
 import io.garboard.core.peer.wire.ManagedStatus;
 import io.garboard.proxy.http.HttpAnswers;
 import io.garboard.proxy.tls.PeerTls;
+import io.garboard.proxy.transport.EventLoops;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;
@@ -14,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 /** Holds the peer URLs of a member that waits to start, and answers only its status. */
 public final class WaitingPeerListener implements AutoCloseable {
 
+    private final EventLoops loop = new EventLoops(1, "garboard-peers");
     private final PeerListeners listeners;
     private final @Nullable PeerTls tls;
 
@@ -24,6 +26,7 @@ public final class WaitingPeerListener implements AutoCloseable {
         listeners = new PeerListeners(
                 config,
                 tls,
+                loop.group(),
                 CommonPools.blockingTaskExecutor(),
                 builder -> builder.serviceUnder("/", (ctx, request) -> {
                     if (request.headers().contains(PeerProtocol.CLUSTER)) {
@@ -36,7 +39,7 @@ public final class WaitingPeerListener implements AutoCloseable {
         try {
             listeners.open();
         } catch (IOException | RuntimeException e) {
-            listeners.close();
+            close();
             throw e;
         }
     }
@@ -51,5 +54,6 @@ public final class WaitingPeerListener implements AutoCloseable {
     @Override
     public void close() {
         listeners.close();
+        var unused = loop.close();
     }
 }

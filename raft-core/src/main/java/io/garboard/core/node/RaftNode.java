@@ -148,7 +148,7 @@ public final class RaftNode implements Node {
     @Override
     public void propose(Proposal proposal) {
         if (raftLoop.proposer.offer(proposal)) {
-            raftLoop.wake();
+            raftLoop.wakeToWrite();
         }
     }
 

@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 final class EventBatch {
 
     private static final int HEADER_BYTES_MAX = 48;
+    private static final int SMALL_EVENT_BYTES = 64 << 10;
 
     /** Ascending. */
     private final List<EncodedEvent> events = new ArrayList<>(1);
@@ -129,13 +130,18 @@ final class EventBatch {
         if (lane == null) {
             lane = reads.new Lane();
         }
-        lane.submit(() -> {
+        WatchReads.Read read = () -> {
             WatchResponse.Builder complete = WatchResponse.newBuilder().setHeader(header);
             for (EncodedEvent event : wanted) {
                 complete.addEvents(event.encode(event.previousRow(compactedRevision)));
             }
             response.complete(complete.build());
-        });
+        };
+        if (wanted.size() == 1 && bytes <= SMALL_EVENT_BYTES) {
+            lane.submitRow(read);
+        } else {
+            lane.submit(read);
+        }
         return response;
     }
 

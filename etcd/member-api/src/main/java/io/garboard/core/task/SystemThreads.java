@@ -183,19 +183,26 @@ final class SystemThreads implements MemberThreads {
 
         @Override
         public void runOrWake() {
-            if (!turn.tryAcquire()) {
+            if (!tryRun(body)) {
                 wake();
-                return;
+            }
+        }
+
+        @Override
+        public boolean tryRun(Body step) {
+            if (!turn.tryAcquire()) {
+                return false;
             }
             boolean oversleeps = true;
             try {
-                oversleeps = body.step() < sleepNanos - (System.nanoTime() - sleptAtNanos) - TIMER_SLACK_NANOS;
+                oversleeps = step.step() < sleepNanos - (System.nanoTime() - sleptAtNanos) - TIMER_SLACK_NANOS;
             } finally {
                 turn.release();
                 if (oversleeps) {
                     wake();
                 }
             }
+            return true;
         }
 
         private void run() {
