@@ -203,6 +203,10 @@ final class Listeners {
         return tls;
     }
 
+    OpenConnections clients() {
+        return clients;
+    }
+
     void close() {
         if (tlsCheck != null) {
             tlsCheck.cancel(false);

@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Serves one member to clients: gRPC, HTTP and metrics on the listeners of its configuration.
  *
- * <p>Life: {@link #start}, {@link #drain}, {@link #stop}, once each and in this order, by one thread.
+ * <p>Life: {@link #start}, {@link #shutDown}, {@link #stop}, once each and in this order, by one thread.
  */
 public final class ProxyServer {
 
@@ -190,7 +190,7 @@ public final class ProxyServer {
     }
 
     /**
-     * Ends all streams with UNAVAILABLE, refuses new calls, and waits until the calls under way are answered.
+     * Refuses new calls, ends the endless streams with UNAVAILABLE, and waits until the other calls are answered.
      *
      * @return false if some were not in time
      */
@@ -204,6 +204,16 @@ public final class ProxyServer {
         } catch (ExecutionException e) {
             throw new IllegalStateException("waiting for calls cannot fail", e);
         }
+    }
+
+    /**
+     * Sends GOAWAY first, so that clients take their next calls to another member. Then {@link #drain drains}, and waits until the
+     * responses have left.
+     */
+    public boolean shutDown(long timeoutMillis) throws InterruptedException {
+        long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
+        listeners.clients().goAway();
+        return drain(timeoutMillis) && listeners.clients().awaitSent(deadlineNanos);
     }
 
     /** Closes all connections and listeners. Idempotent. */

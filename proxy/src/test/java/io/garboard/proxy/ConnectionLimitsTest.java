@@ -343,13 +343,20 @@ final class ConnectionLimitsTest {
     void unreadAnswersToWritesAreLeftOut() throws Exception {
         try (RunningProxy proxy = limited(new ConnectionLimits(1_000, 20_000, 4 << 20, 64 << 20));
                 RawHttp2 client = new RawHttp2(proxy.url().port())) {
-            proxy.client(KVBlockingStub.class).put(put(1_000_000));
+            for (int stream = 1; stream < 29; stream += 2) {
+                proxy.client(KVBlockingStub.class)
+                        .put(put(1_000_000).toBuilder()
+                                .setKey(ByteString.copyFromUtf8("k" + stream))
+                                .build());
+            }
             BlockingQueue<Runnable> answers = new LinkedBlockingQueue<>();
             proxy.member.kv.executor = answers::add;
-            byte[] put = put(1_000_000).toBuilder().setPrevKv(true).build().toByteArray();
             for (int stream = 1; stream < 29; stream += 2) {
+                PutRequest.Builder put = PutRequest.newBuilder()
+                        .setKey(ByteString.copyFromUtf8("k" + stream))
+                        .setPrevKv(true);
                 client.call(stream, "/etcdserverpb.KV/Put");
-                client.message(stream, put, true);
+                client.message(stream, put.build().toByteArray(), true);
             }
             client.flush();
             Eventually.isTrue("the member has all of them", () -> answers.size() == 14);

@@ -8,10 +8,14 @@ import com.google.protobuf.ByteString;
 import io.garboard.etcd.rpc.KVGrpc.KVFutureStub;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.PutResponse;
+import io.garboard.etcd.rpc.RangeRequest;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class DrainTest {
 
@@ -43,6 +47,47 @@ final class DrainTest {
             assertThat(answers.poll(90, SECONDS)).isNotNull();
             assertThat(proxy.server.drain(1)).isFalse();
             assertThat(put.isDone()).isFalse();
+        }
+    }
+
+    /** The client opens its windows only once the member is stopping. */
+    @ParameterizedTest
+    @ValueSource(strings = {"Range", "RangeStream"})
+    void aRunningListArrivesWholeAfterGoaway(String method) throws Exception {
+        try (RunningProxy proxy = new RunningProxy();
+                RawHttp2 client = new RawHttp2(proxy.url().port())) {
+            for (int i = 0; i < 12; i++) {
+                PutRequest.Builder put = PutRequest.newBuilder()
+                        .setKey(ByteString.copyFromUtf8("k" + i))
+                        .setValue(ByteString.copyFrom(new byte[1_000_000]));
+                proxy.client(KVFutureStub.class).put(put.build()).get(90, SECONDS);
+            }
+            RangeRequest.Builder all =
+                    RangeRequest.newBuilder().setKey(PUT.getKey()).setRangeEnd(ByteString.copyFromUtf8("l"));
+            client.call(1, "/etcdserverpb.KV/" + method);
+            client.message(1, all.build().toByteArray(), true);
+            client.flush();
+            client.decode(client.readUntil(RawHttp2.HEADERS));
+
+            FutureTask<Boolean> stopped = new FutureTask<>(() -> {
+                boolean drained = proxy.server.shutDown(90_000);
+                proxy.server.stop();
+                return drained;
+            });
+            new Thread(stopped).start();
+            long bytes = 0;
+            RawHttp2.Frame frame = client.read();
+            for (; frame.type() != RawHttp2.HEADERS; frame = client.read()) {
+                if (frame.type() == RawHttp2.GOAWAY) {
+                    client.openWindows();
+                    client.flush();
+                }
+                bytes += frame.type() == RawHttp2.DATA ? frame.payload().remaining() : 0;
+            }
+
+            assertThat(client.decode(frame).get("grpc-status")).hasToString("0");
+            assertThat(bytes).isGreaterThan(12_000_000);
+            assertThat(stopped.get(90, SECONDS)).isTrue();
         }
     }
 

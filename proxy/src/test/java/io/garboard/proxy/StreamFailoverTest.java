@@ -103,8 +103,12 @@ final class StreamFailoverTest {
         assertSentAway(list(goClient(KVStub.class), false), HUNG);
         assertThat(list(goClient(KVStub.class), true).isOk()).isTrue();
         assertThat(list(proxy.client(KVStub.class), false).isOk()).isTrue();
+    }
+
+    @Test
+    void aRangeStreamWaitsOutAnElection() throws Exception {
         loseLeader();
-        assertSentAway(list(goClient(KVStub.class), false), NO_LEADER);
+        assertThat(list(goClient(KVStub.class), false).isOk()).isTrue();
     }
 
     @Test

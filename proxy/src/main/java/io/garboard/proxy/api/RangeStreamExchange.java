@@ -55,10 +55,22 @@ final class RangeStreamExchange extends StreamExchange<RangeRequest, RangeStream
         }
     }
 
-    /** Only the first chunk of a linearizable range needs the other members. */
+    @Override
+    protected boolean isFinite() {
+        return true;
+    }
+
+    /**
+     * Only the first chunk of a linearizable range needs the other members. The Go client never repeats this call, so it waits out an
+     * election, and fails over only from a member that falls behind.
+     */
     @Override
     protected boolean needsAnotherMember() {
-        return request != null && !request.getSerializable() && !begun && suggestsFailover();
+        return request != null
+                && !request.getSerializable()
+                && !begun
+                && suggestsFailover()
+                && super.needsAnotherMember();
     }
 
     private static @Nullable Status refusal(RangeRequest range) {

@@ -26,6 +26,11 @@ final class SnapshotExchange extends PolledExchange<SnapshotRequest, SnapshotRes
         this.durations = durations;
     }
 
+    @Override
+    protected boolean isFinite() {
+        return true;
+    }
+
     /** Maintenance must still reach a sick member. */
     @Override
     protected boolean needsAnotherMember() {

@@ -192,10 +192,10 @@ public final class ActiveCalls {
         streams.forEach(StreamExchange::checkFailover);
     }
 
-    /** Refuses new calls and ends all streams; completes when the last unary call has been answered. */
+    /** Refuses new calls and ends the endless streams; completes when the last unary call has been answered. */
     public CompletableFuture<Void> drain() {
         stopping = true;
-        streams.forEach(stream -> stream.end(EtcdError.STOPPED));
+        streams.forEach(StreamExchange::memberStops);
         CompletableFuture<Void> future = new CompletableFuture<>();
         idle = future;
         if (unaryUnderWay() <= 0) {

@@ -6,6 +6,7 @@ import io.garboard.core.error.EtcdError;
 import io.garboard.core.service.Caller;
 import io.garboard.proxy.call.Methods.Method;
 import io.garboard.proxy.transport.ClientConnection;
+import io.garboard.proxy.transport.Uploads;
 import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -41,6 +42,11 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
         /** The memory that is kept until more comes, in bytes. */
         int keptBytes();
 
+        /** The whole size of the message that is arriving; 0 if none is, or if that is not known. */
+        default int awaitedBytes() {
+            return 0;
+        }
+
         /** Gives the memory back. Idempotent. */
         void close();
     }
@@ -58,6 +64,9 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
     private long heldBytes;
     /** Messages that were asked for and have not been handed over. */
     private int wanted;
+
+    /** Whether the request exceeds the stream's window, so that {@link Uploads} accounts for its memory. */
+    private boolean uploading;
 
     private boolean pieceRequested;
     private boolean delivering;
@@ -123,6 +132,7 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
         if (readsOneMessage) {
             halfClosed = true;
             reader.close();
+            exchange.slot.uploaded();
         }
         exchange.received(message, sizeBytes);
         if (readsOneMessage) {
@@ -161,8 +171,21 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
         }
         try {
             reader.add(piece);
+            if (readsOneMessage && !uploading && reader.awaitedBytes() > Uploads.WINDOW_BYTES) {
+                beginUpload(reader.awaitedBytes());
+            }
         } catch (Throwable e) {
             exchange.failed(e);
+        }
+    }
+
+    private void beginUpload(int sizeBytes) {
+        uploading = true;
+        stream.window(0);
+        // Twice the size, since a window is refilled only when half of it is used.
+        int window = (int) Math.min(Integer.MAX_VALUE, 2L * sizeBytes);
+        if (!exchange.slot.awaitUpload(sizeBytes, () -> stream.window(window))) {
+            exchange.end(GrpcErrors.status(EtcdError.TOO_MANY_REQUESTS));
         }
     }
 
@@ -214,7 +237,8 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
         if (closed) {
             reader.close();
         }
-        long now = reader.keptBytes();
+        int kept = reader.keptBytes();
+        long now = uploading ? 0 : kept;
         if (now < heldBytes) {
             start.connection().release(heldBytes - now);
         } else if (now > heldBytes && !start.connection().hold(now - heldBytes)) {
@@ -257,6 +281,9 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
     /** The rest of a body is dropped if one message was read: its client may not look at the answer before it is sent. */
     private void close() {
         closed = true;
+        if (uploading && !halfClosed) {
+            stream.window(Uploads.WINDOW_BYTES);
+        }
         if (!readsOneMessage || !reading) {
             stream.stopReading();
         }

@@ -46,6 +46,11 @@ public interface HttpStream {
     /** Lets the next piece of the body come, perhaps at once. */
     void readOn();
 
+    /** Sets how much the client may send ahead. With 0 it gets no more than it has been granted. Only for gRPC. */
+    default void window(int bytes) {
+        throw new UnsupportedOperationException("this stream's window is the HTTP library's");
+    }
+
     /** No more of the body is wanted, and the client may hear of it. Idempotent. */
     void stopReading();
 

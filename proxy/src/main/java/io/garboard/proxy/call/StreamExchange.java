@@ -8,7 +8,7 @@ import java.util.function.Consumer;
 
 /**
  * A streaming call, or a unary one that may wait long. It may send the member several requests, and does not count as
- * in flight between them. {@link ActiveCalls} ends it when the member stops or is unhealthy, or when a stream requires
+ * in flight between them. {@link ActiveCalls} ends an endless one when the member stops, and any when it is unhealthy, or when a stream requires
  * a leader and there has been none for too long.
  */
 public abstract class StreamExchange<I extends MessageLite, O extends MessageLite> extends Exchange<I, O> {
@@ -90,6 +90,18 @@ public abstract class StreamExchange<I extends MessageLite, O extends MessageLit
 
     final boolean requiresLeader() {
         return requiresLeader;
+    }
+
+    /** Whether it will end by itself, whatever other clients do. A stopping member lets such a stream finish. */
+    protected boolean isFinite() {
+        return false;
+    }
+
+    /** Any thread. */
+    final void memberStops() {
+        if (!isFinite()) {
+            end(EtcdError.STOPPED);
+        }
     }
 
     /** Any thread. */

@@ -10,6 +10,7 @@ import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2LocalFlowController;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.util.AsciiString;
 import org.jspecify.annotations.Nullable;
@@ -142,6 +143,20 @@ final class GrpcStream implements HttpStream {
         } catch (Http2Exception e) {
             throw new IllegalStateException("these bytes came on this stream", e);
         }
+    }
+
+    @Override
+    public void window(int bytes) {
+        if (!stream.state().remoteSideOpen()) {
+            return;
+        }
+        Http2LocalFlowController flow = http2.connection().local().flowController();
+        try {
+            flow.incrementWindowSize(stream, bytes - flow.initialWindowSize(stream));
+        } catch (Http2Exception e) {
+            throw new IllegalStateException("a window of " + bytes + " bytes is valid", e);
+        }
+        http2.flush(ctx);
     }
 
     @Override

@@ -107,6 +107,14 @@ final class MessageReader implements HttpCall.BodyReader {
         return head == null ? 0 : own(head, 0).capacity();
     }
 
+    @Override
+    public int awaitedBytes() {
+        long length = bytes == null ? -1 : declaredBytes(bytes);
+        return length < 0 || bytes == null || bytes.readableBytes() - HEADER_BYTES >= length
+                ? 0
+                : (int) Math.min(Integer.MAX_VALUE, HEADER_BYTES + length);
+    }
+
     /** Why there will be no more messages; null if nothing is wrong so far. */
     @Nullable
     Status problem() {

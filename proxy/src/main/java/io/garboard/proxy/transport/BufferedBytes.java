@@ -18,8 +18,11 @@ final class BufferedBytes {
 
     private final Set<ClientConnection> waiting = ConcurrentHashMap.newKeySet();
 
+    final UploadMemory uploads;
+
     BufferedBytes(long max) {
         this.max = max;
+        this.uploads = new UploadMemory(max / 2);
     }
 
     void add(long changeBytes) {

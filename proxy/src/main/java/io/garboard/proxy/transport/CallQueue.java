@@ -2,6 +2,7 @@ package io.garboard.proxy.transport;
 
 import java.util.LinkedHashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** Bounds the requests of one connection that the member works on. The rest wait in order. Confined to the event loop. */
 public final class CallQueue {
@@ -23,6 +24,34 @@ public final class CallQueue {
     public final class Slot {
         private int sizeBytes;
         private boolean isRunning;
+        private Uploads.@Nullable Upload upload;
+
+        /** What the connection is charged while the request is queued. */
+        private int heldBytes;
+
+        /**
+         * For a request that exceeds its stream's window: runs {@code onAdmitted}, perhaps at once, when the rest of it may come.
+         * False if too many wait.
+         */
+        public boolean awaitUpload(int requestBytes, Runnable onAdmitted) {
+            Uploads.Upload begun = connection.uploads.new Upload(requestBytes);
+            upload = begun;
+            return connection.mayBeginUpload() && begun.enqueue(onAdmitted);
+        }
+
+        /** The whole request is here. */
+        public void uploaded() {
+            if (upload != null && !upload.arrived()) {
+                upload = null;
+            }
+        }
+
+        private void endUpload() {
+            if (upload != null) {
+                upload.end();
+                upload = null;
+            }
+        }
 
         /** Returns whether the request may run now. If so, {@link #release} must follow. */
         public boolean tryAcquire(int requestBytes) {
@@ -36,7 +65,8 @@ public final class CallQueue {
 
         /** After {@link #tryAcquire} has failed: runs the task, which must not throw, in its turn. False if the queue is full. */
         public boolean enqueue(Runnable task) {
-            boolean fits = connection.hold(sizeBytes);
+            heldBytes = upload == null ? sizeBytes : 0;
+            boolean fits = heldBytes == 0 || connection.hold(heldBytes);
             if (fits) {
                 waiting.put(this, task);
             }
@@ -59,14 +89,22 @@ public final class CallQueue {
                 isRunning = false;
                 running--;
                 runningBytes -= sizeBytes;
+                endUpload();
                 connection.advance();
             }
         }
 
         /** Drops the request if it is still waiting. */
         public void dequeue() {
+            leaveQueue();
+            if (!isRunning) {
+                endUpload();
+            }
+        }
+
+        private void leaveQueue() {
             if (!waiting.isEmpty() && waiting.remove(this) != null) {
-                connection.release(sizeBytes);
+                connection.release(heldBytes);
             }
         }
     }
@@ -88,7 +126,7 @@ public final class CallQueue {
             Map.Entry<Slot, Runnable> next = waiting.entrySet().iterator().next();
             Slot slot = next.getKey();
             Runnable task = next.getValue();
-            slot.dequeue();
+            slot.leaveQueue();
             slot.acquire();
             task.run();
         }

@@ -44,6 +44,7 @@ public final class ClientConnection implements AnswerRoom {
     private @Nullable Caller unnamed;
 
     private final CallQueue calls = new CallQueue(this);
+    final Uploads uploads;
     private final Deque<WaitingRead> waitingReads = new ArrayDeque<>(2);
     private final AtomicBoolean advanceScheduled = new AtomicBoolean();
     private boolean advancing;
@@ -68,6 +69,7 @@ public final class ClientConnection implements AnswerRoom {
         this.eventLoop = eventLoop;
         this.all = all;
         this.maxBytes = maxBytes;
+        this.uploads = new Uploads(this, all.uploads, maxBytes);
     }
 
     void attach(Channel connected) {
@@ -79,7 +81,7 @@ public final class ClientConnection implements AnswerRoom {
      * The size of the channel's outbound buffer. The HTTP library does not bound it, so responses pile up there if a
      * client opens its flow-control windows and stops reading. Any thread.
      */
-    private static long socketQueueBytes(@Nullable Channel channel) {
+    static long socketQueueBytes(@Nullable Channel channel) {
         ChannelOutboundBuffer outbound =
                 channel == null ? null : channel.unsafe().outboundBuffer();
         return outbound == null ? 0 : outbound.totalPendingWriteBytes();
@@ -173,6 +175,11 @@ public final class ClientConnection implements AnswerRoom {
         return true;
     }
 
+    /** Whether another upload may wait here, with what its window lets it send. */
+    boolean mayBeginUpload() {
+        return !uploads.isAnyWaiting() || !all.isFullOfRequests();
+    }
+
     /** Undoes {@link #hold}. */
     public void release(long heldBytes) {
         requestBytes -= heldBytes;
@@ -263,18 +270,18 @@ public final class ClientConnection implements AnswerRoom {
     }
 
     private boolean isAnythingWaiting() {
-        return !calls.isEmpty() || !waitingReads.isEmpty();
+        return !calls.isEmpty() || !waitingReads.isEmpty() || uploads.isAnyWaiting();
     }
 
     /** Updates the global total in large steps, because all threads contend for it. */
-    private void report() {
+    void report() {
         long held = heldBytes();
         if (isWorthReporting(held, reportedBytes)) {
             long change = held - reportedBytes;
             reportedBytes = held;
             all.add(change);
         }
-        long requests = requestBytes + unreadBytes;
+        long requests = requestBytes + unreadBytes + uploads.waitingBytes();
         if (isWorthReporting(requests, reportedRequestBytes)) {
             all.countRequests(requests - reportedRequestBytes);
             reportedRequestBytes = requests;
@@ -291,7 +298,7 @@ public final class ClientConnection implements AnswerRoom {
     }
 
     long heldBytes() {
-        return requestBytes + unreadBytes + unsentBytes + socketQueueBytes(channel);
+        return requestBytes + unreadBytes + uploads.waitingBytes() + unsentBytes + socketQueueBytes(channel);
     }
 
     /** Any thread. */
@@ -317,6 +324,7 @@ public final class ClientConnection implements AnswerRoom {
         try {
             advanceReads();
             calls.advance();
+            uploads.advance();
         } finally {
             advancing = false;
         }

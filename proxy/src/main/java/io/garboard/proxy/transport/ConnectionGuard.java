@@ -2,6 +2,7 @@ package io.garboard.proxy.transport;
 
 import io.garboard.proxy.Keepalive;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelConfig;
 import io.netty.channel.ChannelDuplexHandler;
@@ -13,6 +14,7 @@ import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.ChannelOutputShutdownEvent;
 import io.netty.handler.codec.http2.Http2Connection;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListener;
 import io.netty.handler.flush.FlushConsolidationHandler;
@@ -212,12 +214,32 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
         var unused = channel.close();
     }
 
+    /** Tells an HTTP/2 client to start no more calls here. Those that it has started go on. */
+    void goAway() {
+        channel.eventLoop().execute(() -> {
+            ChannelHandlerContext ctx = channel.pipeline().context(Http2ConnectionHandler.class);
+            if (ctx != null && !closing && ctx.handler() instanceof Http2ConnectionHandler http2) {
+                int last = http2.connection().remote().lastStreamCreated();
+                var unused =
+                        http2.goAway(ctx, last, Http2Error.NO_ERROR.code(), Unpooled.EMPTY_BUFFER, ctx.newPromise());
+                ctx.flush();
+            }
+        });
+    }
+
+    /** Whether a call is open, or its response has not reached the socket. */
+    boolean isSending() {
+        OpenStreams open = streams;
+        return (open != null && !open.isNone()) || http1Requests > 0 || ClientConnection.socketQueueBytes(channel) > 0;
+    }
+
     /** Called about once a second; {@code exceeded} says that all connections together hold too much. */
     void check(boolean exceeded) {
         channel.eventLoop().execute(() -> {
             OpenStreams open = streams;
             client.unread(open == null ? 0 : open.unreadBytes(STALLED_BYTES));
-            boolean stalled = exceeded && movedBytes < STALLED_BYTES && client.heldBytes() >= STALLED_BYTES;
+            boolean stalled = movedBytes < STALLED_BYTES
+                    && ((exceeded && client.heldBytes() >= STALLED_BYTES) || client.uploads.keepsOthersWaiting());
             if (stalled && stalledBefore) {
                 LOG.warn(
                         "closing connection to stalled client {}: {} bytes are buffered",

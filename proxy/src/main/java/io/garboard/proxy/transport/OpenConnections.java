@@ -5,6 +5,7 @@ import io.garboard.core.task.HeapBudget;
 import io.garboard.core.task.HeapBudget.Part;
 import io.garboard.proxy.ConnectionLimits;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -28,6 +29,11 @@ public final class OpenConnections {
     /** Looking for those that may go takes a look at all: so several go together. */
     private static final int EVICTED_PART = 16;
 
+    private static final long POLL_MILLIS = 10;
+
+    /** Closing a socket that the client still writes to discards what the kernel has not sent. gRPC clients close first. */
+    private static final long LINGER_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     private static final int FEW = 64;
     private static final int RESERVED_PER_SOURCE = 8;
 
@@ -47,6 +53,7 @@ public final class OpenConnections {
     private final AtomicInteger refused = new AtomicInteger();
     private final AtomicInteger evicted = new AtomicInteger();
     private volatile int reachedLimit;
+    private volatile boolean stopping;
 
     /** Guarded by this. */
     private long nextLogNanos = System.nanoTime();
@@ -88,6 +95,10 @@ public final class OpenConnections {
 
     void add(ConnectionGuard connection) {
         open.add(connection);
+        if (stopping) {
+            connection.close();
+            return;
+        }
         boolean mayMakeRoom = true;
         while (mayMakeRoom && isOverLimit() && !isReserved(connection)) {
             reachedLimit = Math.min(limits.maxConnections(), open.size() - 1);
@@ -181,6 +192,30 @@ public final class OpenConnections {
         boolean exceeded = buffers.isExceeded();
         open.forEach(connection -> connection.check(exceeded));
         logDrops();
+    }
+
+    /** Sends GOAWAY, and closes new connections from now on, so that clients turn to another member. */
+    public void goAway() {
+        stopping = true;
+        open.forEach(ConnectionGuard::goAway);
+    }
+
+    /** After {@link #goAway}: waits until the open calls' responses have left. Returns false if the deadline came first. */
+    public boolean awaitSent(long deadlineNanos) throws InterruptedException {
+        Set<ConnectionGuard> wereSending = new HashSet<>();
+        long sendingNanos = System.nanoTime();
+        while (true) {
+            List<ConnectionGuard> sending =
+                    open.stream().filter(ConnectionGuard::isSending).toList();
+            wereSending.addAll(sending);
+            wereSending.retainAll(open);
+            long nowNanos = System.nanoTime();
+            sendingNanos = sending.isEmpty() ? sendingNanos : nowNanos;
+            if (wereSending.isEmpty() || nowNanos - sendingNanos >= LINGER_NANOS || nowNanos - deadlineNanos >= 0) {
+                return sending.isEmpty();
+            }
+            Thread.sleep(POLL_MILLIS);
+        }
     }
 
     /** At most once a second. */

@@ -9,12 +9,11 @@ import java.time.Duration;
 public final class TransportSettings {
 
     /**
-     * The connection's window is far larger than a stream's, so that many slow streams do not stop a connection, and
-     * because the library does not give back what arrives for a cancelled stream.
+     * Far larger than a stream's, so that many slow streams do not stop a connection, and because the library does not give back
+     * what arrives for a cancelled stream.
      */
-    private static final int STREAM_WINDOW_BYTES = 1 << 20;
-
     private static final int CONNECTION_WINDOW_BYTES = 1 << 26;
+
     private static final int MAX_HEADER_BYTES = 1 << 16;
 
     private final RequestLimits limits;
@@ -38,7 +37,7 @@ public final class TransportSettings {
         server.maxRequestLength(0)
                 .requestTimeoutMillis(0)
                 .idleTimeoutMillis(0)
-                .http2InitialStreamWindowSize(STREAM_WINDOW_BYTES)
+                .http2InitialStreamWindowSize(Uploads.WINDOW_BYTES)
                 .http2InitialConnectionWindowSize(CONNECTION_WINDOW_BYTES)
                 .http2MaxStreamsPerConnection(limits.maxConcurrentStreams())
                 .http2MaxHeaderListSize(MAX_HEADER_BYTES)

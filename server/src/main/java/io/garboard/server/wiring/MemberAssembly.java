@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
 public final class MemberAssembly implements ServerAssembly {
 
     private static final Logger LOG = LoggerFactory.getLogger(MemberAssembly.class);
-    private static final long DRAIN_MILLIS = 5_000;
+    private static final long DRAIN_MILLIS = 10_000;
     private static final long READY_PAUSE_MILLIS = 1_000;
     private static final long ASK_MILLIS = 10_000;
 
@@ -256,7 +256,7 @@ public final class MemberAssembly implements ServerAssembly {
                 managed.close();
             }
             try {
-                if (!proxy.drain(DRAIN_MILLIS)) {
+                if (!proxy.shutDown(DRAIN_MILLIS)) {
                     LOG.warn("some requests were not answered within {} ms", DRAIN_MILLIS);
                 }
             } catch (InterruptedException e) {

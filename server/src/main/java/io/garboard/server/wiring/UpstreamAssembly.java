@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
 public final class UpstreamAssembly implements ProxyProcess.Assembly {
 
     private static final Logger LOG = LoggerFactory.getLogger(UpstreamAssembly.class);
-    private static final long DRAIN_MILLIS = 5_000;
+    private static final long DRAIN_MILLIS = 10_000;
 
     private final WarmUp warmUp;
 
@@ -137,7 +137,7 @@ public final class UpstreamAssembly implements ProxyProcess.Assembly {
         @Override
         public void close() {
             try {
-                var unused = proxy.drain(DRAIN_MILLIS);
+                var unused = proxy.shutDown(DRAIN_MILLIS);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }

@@ -1,0 +1,126 @@
+package io.garboard.proxy.transport;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+final class UploadsTest {
+
+    private static final int MIB = 1 << 20;
+
+    private final Deque<Runnable> loop = new ArrayDeque<>();
+    private final BufferedBytes all = new BufferedBytes(16 * MIB);
+
+    private ClientConnection connection() {
+        return new ClientConnection(loop::add, all, 4 * MIB);
+    }
+
+    private void runLoop() {
+        for (Runnable next = loop.poll(); next != null; next = loop.poll()) {
+            next.run();
+        }
+    }
+
+    private static final class Put {
+        final CallQueue.Slot slot;
+        final int sizeBytes;
+        final boolean accepted;
+        boolean admitted;
+        boolean running;
+
+        Put(ClientConnection connection, int sizeBytes) {
+            this.slot = connection.newSlot();
+            this.sizeBytes = sizeBytes;
+            this.accepted = slot.awaitUpload(sizeBytes, () -> admitted = true);
+        }
+
+        void arrive() {
+            slot.uploaded();
+            running = slot.tryAcquire(sizeBytes);
+            assertThat(running).as("uploads never fill the call queue").isTrue();
+        }
+
+        void end() {
+            slot.dequeue();
+            slot.release();
+        }
+    }
+
+    static LongStream seeds() {
+        Long seed = Long.getLong("seed");
+        return seed == null ? LongStream.rangeClosed(1, 20) : LongStream.of(seed);
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void memoryIsBoundedAndSomeRequestCanAlwaysFinish(long seed) {
+        String replay = "replay: mvn -pl proxy -am test -Dtest=UploadsTest -Dseed=" + seed;
+        SplittableRandom random = new SplittableRandom(seed);
+        List<ClientConnection> connections =
+                Stream.generate(this::connection).limit(1 + random.nextInt(5)).toList();
+        List<Put> open = new ArrayList<>();
+        for (int step = 0; step < 3_000 || !open.isEmpty(); step++) {
+            if (step < 3_000 && open.size() < 100 && random.nextBoolean()) {
+                Put put = new Put(connections.get(random.nextInt(connections.size())), random.nextInt(70_000, 2 * MIB));
+                assertThat(put.accepted).as(replay).isTrue();
+                open.add(put);
+            } else if (!open.isEmpty()) {
+                Put put = open.get(random.nextInt(open.size()));
+                if (put.admitted && !put.running && random.nextInt(10) > 0) {
+                    put.arrive();
+                } else if (put.running || random.nextInt(10) == 0) {
+                    put.end();
+                    open.remove(put);
+                }
+            }
+            runLoop();
+            assertThat(open.stream()
+                            .filter(put -> put.admitted)
+                            .mapToLong(put -> put.sizeBytes)
+                            .sum())
+                    .as(replay)
+                    .isBetween(open.isEmpty() ? 0L : 1L, 8L * MIB);
+        }
+        assertThat(all.bytes()).as(replay).isZero();
+    }
+
+    @Test
+    void aBurstOnOneConnectionLetsAnotherTakeItsTurn() {
+        List<Put> burst = new ArrayList<>();
+        for (ClientConnection busy : List.of(connection(), connection())) {
+            for (int i = 0; i < 20; i++) {
+                burst.add(new Put(busy, MIB));
+            }
+        }
+        Put other = new Put(connection(), MIB);
+        assertThat(other.admitted).isFalse();
+
+        burst.get(0).end();
+        runLoop();
+
+        assertThat(other.admitted).isTrue();
+    }
+
+    @Test
+    void onlyAClientThatOwesBytesKeepsOthersWaiting() {
+        ClientConnection slow = connection();
+        Put held = new Put(slow, 8 * MIB);
+        assertThat(new Put(slow, MIB).admitted).isFalse();
+        assertThat(slow.uploads.keepsOthersWaiting()).isFalse();
+
+        assertThat(new Put(connection(), MIB).admitted).isFalse();
+        assertThat(slow.uploads.keepsOthersWaiting()).isTrue();
+
+        held.arrive();
+        assertThat(slow.uploads.keepsOthersWaiting()).isFalse();
+    }
+}
