@@ -130,17 +130,22 @@ final class EventBatch {
         if (lane == null) {
             lane = reads.new Lane();
         }
+        WatchResponse.Builder complete = WatchResponse.newBuilder().setHeader(header);
         WatchReads.Read read = () -> {
-            WatchResponse.Builder complete = WatchResponse.newBuilder().setHeader(header);
+            // It is repeated after a transient error.
+            complete.clearEvents();
             for (EncodedEvent event : wanted) {
                 complete.addEvents(event.encode(event.previousRow(compactedRevision)));
             }
-            response.complete(complete.build());
         };
+        Runnable done = () -> response.complete(complete.build());
         if (wanted.size() == 1 && bytes <= SMALL_EVENT_BYTES) {
-            lane.submitRow(read);
+            lane.submitRow(read, done);
         } else {
-            lane.submit(read);
+            lane.submit(() -> {
+                read.run();
+                done.run();
+            });
         }
         return response;
     }

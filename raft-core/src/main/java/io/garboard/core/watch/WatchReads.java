@@ -58,8 +58,8 @@ final class WatchReads {
         private final Queue<Read> waiting = new ArrayDeque<>(1);
         private int threads;
 
-        /** As {@link #submit}, for one small row. */
-        void submitRow(Read read) throws StorageException {
+        /** As {@link #submit}, for one small row. {@code done} follows untimed, since the thread that it wakes may take the core. */
+        void submitRow(Read read, Runnable done) throws StorageException {
             Read timed = () -> {
                 long beginNanos = nanoClock.getAsLong();
                 read.run();
@@ -68,6 +68,7 @@ final class WatchReads {
                 } else if (fastRows.get() < FAST_ROWS_MIN) {
                     fastRows.incrementAndGet();
                 }
+                done.run();
             };
             if (fastRows.get() >= FAST_ROWS_MIN) {
                 timed.run();

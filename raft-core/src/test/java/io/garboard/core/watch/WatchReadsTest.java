@@ -18,7 +18,7 @@ final class WatchReadsTest {
 
     private boolean readsInline(long nanos) throws StorageException {
         long beforeNanos = nowNanos;
-        reads.new Lane().submitRow(() -> nowNanos += nanos);
+        reads.new Lane().submitRow(() -> nowNanos += nanos, () -> {});
         boolean inline = nowNanos != beforeNanos;
         threads.runAll();
         assertThat(nowNanos).isEqualTo(beforeNanos + nanos);
