@@ -45,6 +45,8 @@ tests:
   - name: GarboardSlowDisk
     interval: 1m
     input_series:
+      - {series: 'garboard_certificate_expiry_timestamp_seconds{instance="m1"}', values: '0x40'}
+      - {series: 'garboard_certificate_expiry_timestamp_seconds{instance="m3"}', values: '0x40'}
       - {series: 'etcd_disk_wal_fsync_duration_seconds_sum{instance="m1"}', values: '0+30x20'}
       - {series: 'etcd_disk_wal_fsync_duration_seconds_count{instance="m1"}', values: '0+100x20'}
       - {series: 'etcd_disk_wal_fsync_duration_seconds_sum{instance="m2"}', values: '0+1x20'}
@@ -66,6 +68,7 @@ tests:
   - name: GarboardBrokenLink
     interval: 1m
     input_series:
+      - {series: 'garboard_certificate_expiry_timestamp_seconds{instance="m1"}', values: '0x40'}
       - {series: 'etcd_network_active_peers{instance="m1", Remote="b"}', values: '0x20'}
       - {series: 'etcd_network_active_peers{instance="m3", Remote="b"}', values: '0x9 1x10'}
     alert_rule_test:
@@ -127,6 +130,7 @@ tests:
   - name: GarboardReadsWait
     interval: 1m
     input_series:
+      - {series: 'garboard_certificate_expiry_timestamp_seconds{instance="m1"}', values: '0x40'}
       - {series: 'etcd_server_slow_read_indexes_total{instance="m1"}', values: '0+10x20'}
     alert_rule_test:
       - {alertname: GarboardReadsWait, eval_time: 0m, exp_alerts: []}
@@ -140,6 +144,7 @@ tests:
   - name: GarboardAppliesSlowly
     interval: 1m
     input_series:
+      - {series: 'garboard_certificate_expiry_timestamp_seconds{instance="m1"}', values: '0x40'}
       - {series: 'etcd_server_slow_apply_total{instance="m1"}', values: '0+10x20'}
     alert_rule_test:
       - {alertname: GarboardAppliesSlowly, eval_time: 0m, exp_alerts: []}
@@ -153,6 +158,7 @@ tests:
   - name: GarboardWatchersLag
     interval: 1m
     input_series:
+      - {series: 'garboard_certificate_expiry_timestamp_seconds{instance="m1"}', values: '0x40'}
       - {series: 'etcd_debugging_mvcc_slow_watcher_total{instance="m1"}', values: '200x40'}
     alert_rule_test:
       - {alertname: GarboardWatchersLag, eval_time: 0m, exp_alerts: []}
@@ -226,7 +232,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical}
             exp_annotations:
-              summary: 'What was written in the last 40m 0s is in no backup, or the clock of the member that writes them is wrong.'
+              summary: 'The newest backup is too old, or the clock of the member that writes them is wrong.'
               runbook: backup-restore.md#monitoring
   - name: GarboardBackupLate with a clock that is ahead
     interval: 1m
@@ -238,7 +244,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical}
             exp_annotations:
-              summary: 'What was written in the last 1h 0m 0s is in no backup, or the clock of the member that writes them is wrong.'
+              summary: 'The newest backup is too old, or the clock of the member that writes them is wrong.'
               runbook: backup-restore.md#monitoring
   - name: GarboardBackupUnproven
     interval: 1m
@@ -251,7 +257,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning}
             exp_annotations:
-              summary: 'No backup was restored as a test for 2d 2h 0m 0s.'
+              summary: 'No backup was restored as a test for two days.'
               runbook: backup-restore.md#monitoring
   - name: GarboardBackupDiffers
     interval: 1m
@@ -476,3 +482,40 @@ tests:
       - {series: 'garboard_problem{job="g", instance="m1", code="member_down", severity="urgent"}', values: '0x30'}
     promql_expr_test:
       - {expr: 'count_over_time(ALERTS{alertstate="firing"}[30m])', eval_time: 30m, exp_samples: []}
+  - name: an etcd beside it raises nothing
+    interval: 1m
+    input_series:
+      - {series: 'etcd_server_slow_apply_total{job="etcd", instance="a"}', values: 0+2x30}
+      - {series: 'etcd_server_slow_read_indexes_total{job="etcd", instance="a"}', values: 0+2x30}
+      - {series: 'etcd_debugging_mvcc_slow_watcher_total{job="etcd", instance="a"}', values: 1x30}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_sum{job="etcd", instance="a"}', values: 0+12x30}
+      - {series: 'etcd_disk_wal_fsync_duration_seconds_count{job="etcd", instance="a"}', values: 0+100x30}
+      - {series: 'etcd_network_active_peers{job="etcd", instance="a", Remote="c"}', values: 0x30}
+      - {series: 'etcd_network_active_peers{job="etcd", instance="b", Remote="c"}', values: 1x30}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 25m, exp_samples: []}
+  - name: where there is a list, it decides
+    interval: 1m
+    input_series:
+      - {series: 'up{job="j", instance="m1"}', values: 1x200}
+      - {series: 'garboard_encryption_epochs_in_use{job="j", instance="m1"}', values: 1x200}
+      - {series: 'garboard_backup_saved_timestamp_seconds{job="k", instance="m2"}', values: 0x200}
+      - {series: 'garboard_problem{job="k", instance="m2", code="backup_late"}', values: 0x200}
+      - {series: 'garboard_problem{job="j", instance="m1", code="reads_slow"}', values: 1x200}
+      - {series: 'garboard_problem{job="j", instance="m1", code="applies_slow"}', values: 1x200}
+      - {series: 'garboard_problem{job="j", instance="m1", code="watchers_lagging"}', values: 1x200}
+      - {series: 'garboard_problem{job="j", instance="m1", code="data_keys_pile_up"}', values: 1x200}
+      - {series: 'garboard_problem{job="j", instance="m1", code="backup_late"}', values: 1x200}
+      - {series: 'garboard_problem{job="j", instance="m1", code="backup_unproven"}', values: 1x200}
+      - {series: 'garboard_problem{job="j", instance="m1", code="setting_ignored"}', values: 1x200}
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS)
+        eval_time: 30m
+        exp_samples:
+          - {labels: '{alertname="GarboardReadsWait", job="j"}', value: 1}
+          - {labels: '{alertname="GarboardAppliesSlowly", job="j"}', value: 1}
+          - {labels: '{alertname="GarboardWatchersLag", job="j"}', value: 1}
+          - {labels: '{alertname="GarboardDataKeysPileUp", job="j"}', value: 1}
+          - {labels: '{alertname="GarboardBackupLate", job="j"}', value: 1}
+          - {labels: '{alertname="GarboardBackupUnproven", job="j"}', value: 1}
+          - {labels: '{alertname="GarboardSettingIgnored", job="j"}', value: 1}

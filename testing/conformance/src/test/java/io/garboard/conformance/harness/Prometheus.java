@@ -27,6 +27,10 @@ import org.jspecify.annotations.Nullable;
 public final class Prometheus implements AutoCloseable {
 
     private static final Duration PATIENCE = Duration.ofMinutes(3);
+    /** These are listed only after minutes, so their rules go by the members' other metrics here, as they do for a proxy. */
+    private static final String LATE_CODES =
+            "reads_slow|applies_slow|watchers_lagging|data_keys_pile_up|backup_late|backup_unproven|setting_ignored";
+
     private static final HttpClient HTTP = HttpClient.newHttpClient();
     private static final Pattern LABEL_NAME = Pattern.compile("\"(\\w+)\":\"");
     private static final Pattern ALERT_NAME = Pattern.compile("\"alertname\":\"(\\w+)\"");
@@ -58,7 +62,8 @@ public final class Prometheus implements AutoCloseable {
                         + job.getValue().stream()
                                 .map(server -> "'127.0.0.1:" + server.clientPort() + "'")
                                 .collect(Collectors.joining(", "))
-                        + "]\n")
+                        + "]\n    metric_relabel_configs: [{action: drop, source_labels: [code], regex: '"
+                        + LATE_CODES + "'}]\n")
                 .collect(Collectors.joining());
         Path config = Files.writeString(
                 directory.resolve("prometheus.yaml"),
@@ -81,7 +86,7 @@ public final class Prometheus implements AutoCloseable {
         return Files.readString(Binaries.repositoryRoot().resolve("deploy/monitoring/alerts.yaml"))
                 .replaceAll("(?m)^ *for: .*\n", "")
                 .replaceAll("(min_over_time\\(\\w+)\\[5m]", "$1[5s]")
-                .replaceAll("> (900|172800)\n", "> 10\n");
+                .replaceAll("> (900|172800)\\)", "> 10)");
     }
 
     /** Waits until a query has a result, and returns the names of the labels that its series have. */
