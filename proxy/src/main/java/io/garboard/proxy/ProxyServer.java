@@ -22,6 +22,7 @@ import io.garboard.proxy.metrics.MemberMeters;
 import io.garboard.proxy.metrics.MetricsRegistry;
 import io.garboard.proxy.tls.ReloadingTls;
 import io.garboard.proxy.transport.EventLoops;
+import io.garboard.proxy.transport.Rejections;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
@@ -170,6 +171,11 @@ public final class ProxyServer {
         if (tls != null) {
             tls.reloadIfChanged();
         }
+    }
+
+    /** Why clients' connections are turned away. */
+    public Rejections rejections() {
+        return listeners.clients().rejections();
     }
 
     /** Where clients connect, with the ports that the system chose. */

@@ -1,6 +1,7 @@
 package io.garboard.proxy.peer;
 
 import io.garboard.config.ListenUrl;
+import io.garboard.core.cluster.LinkError;
 import io.garboard.core.peer.PeerAddress;
 import io.garboard.core.peer.PeerCallback;
 import io.garboard.core.peer.PeerDirectory;
@@ -17,6 +18,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.List;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -178,6 +180,13 @@ public final class HttpPeerNetwork implements PeerNetwork {
         Running now = running;
         PeerLink link = now == null ? null : now.links().find(memberId);
         return link == null ? 0 : link.activeSinceNanos();
+    }
+
+    @Override
+    public Optional<LinkError> linkError(long memberId) {
+        Running now = running;
+        PeerLink link = now == null ? null : now.links().find(memberId);
+        return link == null ? Optional.empty() : link.recentError();
     }
 
     /** Why a member is not reached; empty if it is, or if that was not tried yet. */

@@ -3,12 +3,14 @@ package io.garboard.proxy.peer;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.RequestHeaders;
 import io.garboard.core.cluster.ClusterMember;
+import io.garboard.core.cluster.LinkError;
 import io.garboard.core.peer.PeerAddress;
 import io.garboard.core.raft.Message;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongPredicate;
@@ -25,6 +27,9 @@ final class PeerLink implements PeerStream.Owner {
 
     private static final Logger LOG = LoggerFactory.getLogger(PeerLink.class);
 
+    /** A connection that loses entries breaks less often than this. */
+    private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(30);
+
     private final long memberId;
     private final PeerContext context;
     private final PeerMetrics.ForMember metrics;
@@ -39,6 +44,8 @@ final class PeerLink implements PeerStream.Owner {
     private volatile @Nullable PeerEndpoint connected;
     private volatile long activeSinceNanos;
     private volatile String lastFailure = "";
+    private volatile @Nullable LinkError lastError;
+    private volatile long lastErrorNanos;
     private boolean closed;
 
     /** Whether the control stream has worked since the member was last reported as exited. */
@@ -102,6 +109,11 @@ final class PeerLink implements PeerStream.Owner {
     /** Why the last attempt to connect failed, or what broke the connection last; empty while the member is reached. */
     String lastFailure() {
         return lastFailure;
+    }
+
+    Optional<LinkError> recentError() {
+        return Optional.ofNullable(lastError)
+                .filter(error -> activeSinceNanos == 0 || System.nanoTime() - lastErrorNanos < RECENT_NANOS);
     }
 
     /** Whether the sender of this stream is the member, and not a copy of it. */
@@ -234,6 +246,8 @@ final class PeerLink implements PeerStream.Owner {
             // The other stream's break, most often for the same reason, was told already.
             return;
         }
+        lastErrorNanos = System.nanoTime();
+        lastError = new LinkError(refusal == null ? ConnectionFailures.kind(reason) : LinkError.Kind.REJECTED, reason);
         if (reason.equals(lastFailure)) {
             return;
         }

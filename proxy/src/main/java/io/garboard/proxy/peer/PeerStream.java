@@ -204,7 +204,8 @@ final class PeerStream implements StreamRequest.Owner {
             probeSentNanos = System.nanoTime();
             pump();
         } else if (current != null && silentNanos > silenceNanos()) {
-            current.abort("no answer for " + TimeUnit.NANOSECONDS.toMillis(silentNanos) + " ms");
+            current.abort("no answer for " + TimeUnit.NANOSECONDS.toMillis(silentNanos) + " ms"
+                    + (kind == StreamKind.BULK ? ConnectionFailures.FOR_ENTRIES : ""));
         }
     }
 

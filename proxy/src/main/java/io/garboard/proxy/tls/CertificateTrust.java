@@ -8,6 +8,7 @@ import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Set;
@@ -61,8 +62,14 @@ final class CertificateTrust extends X509ExtendedTrustManager implements Resumab
         if (authorities.isEmpty() && usage == Usage.CLIENT) {
             throw new CertificateException("no trusted CA is configured for client certificates");
         }
-        CertificateChains.verify(
-                List.of(chain), authorities.isEmpty() ? systemAuthorities() : authorities, usage, clock.instant());
+        try {
+            CertificateChains.verify(
+                    List.of(chain), authorities.isEmpty() ? systemAuthorities() : authorities, usage, clock.instant());
+        } catch (CertificateException e) {
+            throw usage == Usage.CLIENT && wasOrWillBeValid(chain, authorities)
+                    ? new ExpiredClientException(String.valueOf(e.getMessage()))
+                    : e;
+        }
         for (X509Certificate certificate : chain) {
             if (revoked.get().contains(certificate.getSerialNumber())) {
                 throw new CertificateException(
@@ -70,6 +77,19 @@ final class CertificateTrust extends X509ExtendedTrustManager implements Resumab
             }
         }
         allowed.check(chain[0]);
+    }
+
+    private static boolean wasOrWillBeValid(X509Certificate[] chain, List<X509Certificate> authorities) {
+        for (Instant then : List.of(
+                chain[0].getNotBefore().toInstant(), chain[0].getNotAfter().toInstant())) {
+            try {
+                CertificateChains.verify(List.of(chain), authorities, Usage.CLIENT, then);
+                return true;
+            } catch (CertificateException e) {
+                // The caller reports the error of now.
+            }
+        }
+        return false;
     }
 
     @Override

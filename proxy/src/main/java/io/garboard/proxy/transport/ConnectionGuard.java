@@ -19,6 +19,7 @@ import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListener;
 import io.netty.handler.flush.FlushConsolidationHandler;
 import io.netty.handler.ssl.SslHandler;
+import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.SingleThreadEventExecutor;
 import java.net.InetAddress;
@@ -80,6 +81,7 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
     private boolean stalledBefore;
     private boolean closing;
     private boolean heardBefore;
+    private boolean unflushed;
     private volatile boolean established;
     private volatile boolean authenticated;
     private volatile long heardNanos = System.nanoTime();
@@ -303,6 +305,7 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
 
     @Override
     public void write(ChannelHandlerContext ctx, Object msg, ChannelPromise promise) throws Exception {
+        unflushed = true;
         if (streams == null) {
             Http2ConnectionHandler http2 = ctx.pipeline().get(Http2ConnectionHandler.class);
             if (http2 != null) {
@@ -323,6 +326,15 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
             }));
         } else {
             super.write(ctx, msg, promise);
+        }
+    }
+
+    /** HTTP/2 flushes after every read, and TLS would allocate a buffer to find that it has nothing to send. */
+    @Override
+    public void flush(ChannelHandlerContext ctx) {
+        if (unflushed) {
+            unflushed = false;
+            ctx.flush();
         }
     }
 
@@ -352,6 +364,9 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
 
     @Override
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) throws Exception {
+        if (event instanceof SslHandshakeCompletionEvent handshake && !handshake.isSuccess()) {
+            connections.rejections().handshakeFailed(channel.remoteAddress(), handshake.cause());
+        }
         if (event instanceof ChannelInputShutdownEvent || event instanceof ChannelOutputShutdownEvent) {
             close(ctx, ctx.newPromise());
         } else {

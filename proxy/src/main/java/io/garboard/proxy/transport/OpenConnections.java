@@ -42,6 +42,7 @@ public final class OpenConnections {
 
     private static final long STREAM_BYTES = 4 << 10;
 
+    private final Rejections rejections = new Rejections(System::nanoTime);
     private final HeapBudget heap;
     private final ConnectionLimits limits;
     private final BufferedBytes buffers;
@@ -87,6 +88,10 @@ public final class OpenConnections {
 
     ConnectionLimits limits() {
         return limits;
+    }
+
+    public Rejections rejections() {
+        return rejections;
     }
 
     BufferedBytes buffers() {
@@ -148,6 +153,7 @@ public final class OpenConnections {
                 .toList();
         if (idle.isEmpty()) {
             refused.incrementAndGet();
+            rejections.add(Rejections.Kind.LIMIT, "the limit of " + reachedLimit + " connections is reached");
             newest.close();
             return false;
         }

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Every name in a data directory. They are part of the data format: add, and never rename. A name that ends with a dash is a
- * prefix. docs/architecture.md says what each means.
+ * prefix. ADR 0044 says what each means.
  */
 public enum Name {
     MEMBER(null, "member"),

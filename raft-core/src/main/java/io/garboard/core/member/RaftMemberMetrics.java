@@ -1,17 +1,21 @@
 package io.garboard.core.member;
 
+import io.garboard.core.cluster.LinkError;
 import io.garboard.core.disk.WalFsyncs;
+import io.garboard.core.error.EtcdError;
 import io.garboard.core.lease.Lessor;
 import io.garboard.core.member.bootstrap.MemberStorage;
 import io.garboard.core.member.services.MemberServices;
 import io.garboard.core.member.state.MemberSnapshots;
 import io.garboard.core.member.state.MemberState;
 import io.garboard.core.mvcc.MvccCounters;
+import io.garboard.core.node.NodeStatus;
 import io.garboard.core.node.RaftNode;
 import io.garboard.core.raft.LeadershipMove;
 import io.garboard.core.service.MemberMetric;
 import io.garboard.core.service.MemberMetrics;
 import io.garboard.core.service.PrefixUse;
+import io.garboard.core.service.WriteOutcomes;
 import io.garboard.core.service.WriteRefusal;
 import io.garboard.core.storage.EngineScrub;
 import io.garboard.core.watch.WatchCounters;
@@ -147,6 +151,23 @@ final class RaftMemberMetrics implements MemberMetrics {
     @Override
     public List<PrefixUse> prefixUse() {
         return services.space().budgets.prefixUse();
+    }
+
+    @Override
+    public WriteOutcomes writes() {
+        NodeStatus status = node.status();
+        EtcdError error = node.lastProposalError();
+        return new WriteOutcomes(
+                node.appliedProposals(),
+                status.failedProposals(),
+                status.pendingProposals() > 0 || status.lastIndex() > status.appliedIndex(),
+                error == null ? "" : error.text(),
+                state.storage().refusal());
+    }
+
+    @Override
+    public Map<Long, LinkError> linkErrors() {
+        return services.links().errors();
     }
 
     @Override

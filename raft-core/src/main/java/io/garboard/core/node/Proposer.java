@@ -55,6 +55,7 @@ final class Proposer {
 
     private final AtomicLong refusedCount = new AtomicLong();
     private final AtomicLong failedCount = new AtomicLong();
+    volatile @Nullable EtcdError lastError;
 
     private final List<Proposal> gathered = new ArrayList<>();
     private final ProposalGroup.Inflight inflight = new ProposalGroup.Inflight(this::fail);
@@ -116,6 +117,7 @@ final class Proposer {
     }
 
     private boolean refuse(Proposal proposal, EtcdError error) {
+        lastError = error;
         refusedCount.incrementAndGet();
         proposal.fail(error);
         return false;
@@ -437,6 +439,7 @@ final class Proposer {
     }
 
     private void fail(Proposal proposal, EtcdError error) {
+        lastError = error;
         failedCount.incrementAndGet();
         proposal.fail(error);
     }

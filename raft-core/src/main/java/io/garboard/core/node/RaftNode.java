@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -187,6 +188,21 @@ public final class RaftNode implements Node {
     public void preferLeader(long memberId) {
         raftLoop.transfers.prefer(memberId);
         raftLoop.wake();
+    }
+
+    /** Steps down in favour of a voter, although that lacks entries which are not committed. The core may decline. */
+    public void resignTo(long memberId) {
+        raftLoop.transfers.resignTo(memberId);
+        raftLoop.wake();
+    }
+
+    /** How many of this member's proposals have reached the state machine. */
+    public long appliedProposals() {
+        return state.completedProposals;
+    }
+
+    public @Nullable EtcdError lastProposalError() {
+        return raftLoop.proposer.lastError;
     }
 
     /** Asks the WAL to drop the applied entries up to this one. To be repeated until the first index is beyond it. */

@@ -35,6 +35,9 @@ final class TransferRequests {
     /** 0 if nobody. */
     private final AtomicLong preferred = new AtomicLong();
 
+    /** Likewise. */
+    private final AtomicLong heir = new AtomicLong();
+
     private volatile List<Long> excluded = List.of();
     /** 0 until a stop has begun. */
     private long stopDeadlineTick;
@@ -56,19 +59,27 @@ final class TransferRequests {
         preferred.set(memberId);
     }
 
+    /** Any thread. */
+    void resignTo(long memberId) {
+        heir.set(memberId);
+    }
+
     /** Any thread. Takes effect with the next step. */
     void exclude(List<Long> memberIds) {
         excluded = memberIds;
     }
 
     boolean hasWork() {
-        return !queue.isEmpty() || preferred.get() != 0;
+        return !queue.isEmpty() || preferred.get() != 0 || heir.get() != 0;
     }
 
     void begin() {
         core.excludeSuccessors(excluded);
         if (preferred.get() != 0) {
             core.yieldLeadership(preferred.getAndSet(0), LeadershipMove.BROKEN_LINK);
+        }
+        if (heir.get() != 0) {
+            core.resignTo(heir.getAndSet(0));
         }
         for (Request next = queue.poll(); next != null; next = queue.poll()) {
             begin(next);

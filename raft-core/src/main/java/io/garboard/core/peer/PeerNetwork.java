@@ -1,10 +1,12 @@
 package io.garboard.core.peer;
 
+import io.garboard.core.cluster.LinkError;
 import io.garboard.core.node.Transport;
 import io.garboard.core.peer.wire.PeerRequest;
 import io.garboard.core.raft.Message;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * A member's way to the others: messages of Raft, requests with an answer, and snapshots.
@@ -85,6 +87,11 @@ public interface PeerNetwork extends Transport, AutoCloseable {
      */
     @Override
     long activeSinceNanos(long memberId);
+
+    /** Why the connection to the member is down, or has broken in the last moments. */
+    default Optional<LinkError> linkError(long memberId) {
+        return Optional.empty();
+    }
 
     /**
      * Closes connections and listeners and fails what is under way. Nothing comes in any more after it returns.

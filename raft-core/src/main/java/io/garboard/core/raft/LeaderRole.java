@@ -142,7 +142,7 @@ final class LeaderRole extends Role {
     }
 
     /** @param successor asked to take over; 0 for nobody */
-    private void resign(long successor, LeadershipMove reason) {
+    void resign(long successor, LeadershipMove reason) {
         if (!transfer.isUnderWay()) {
             core.moved(reason);
         }

@@ -10,6 +10,7 @@ public enum LeadershipMove {
     SLOW_DISK("the leader's WAL fsync is much slower than the other members'; check its disk"),
     APPLY_STALLED("the leader cannot apply entries; check its backend"),
     BROKEN_LINK("the leader cannot reach a member that its successor reaches; check the network"),
+    CANNOT_COMMIT("the leader's heartbeats arrive, but its entries do not; check the MTU of its network"),
     QUORUM_LOST("the leader has not heard from a majority for an election timeout"),
     LEADER_EXITED("the leader's peer port refuses connections"),
     ELECTION_TIMEOUT("no leader was heard for an election timeout");

@@ -131,6 +131,14 @@ public final class RaftCore {
         }
     }
 
+    /** Steps down, and asks a voter to stand at once with the log that it has. Not if this member has yielded lately. */
+    public void resignTo(long memberId) {
+        if (yields.allowsYield() && termState.role() instanceof LeaderRole leader && membership.isVoter(memberId)) {
+            yields.yielded();
+            leader.resign(memberId, LeadershipMove.CANNOT_COMMIT);
+        }
+    }
+
     /** The voters that this leader must not hand over to because of its disk, until it is told otherwise. */
     public void excludeSuccessors(List<Long> memberIds) {
         if (termState.role() instanceof LeaderRole leader) {

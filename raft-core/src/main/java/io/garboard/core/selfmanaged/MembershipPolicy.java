@@ -181,6 +181,12 @@ record MembershipPolicy(
         Step blocked = null;
         for (ClusterMember voter : voters()) {
             ManagedStatus emptied = emptied(voter);
+            ManagedStatus replacement = replacement(voter);
+            if (emptied == null && replacement != null) {
+                blocked = new Idle(
+                        "its predecessor, member " + Long.toHexString(voter.id()) + ", is still running and connected"
+                                + ". Stop that process, since " + replacement.getName() + " has taken its address");
+            }
             if (emptied == null || !learners().isEmpty()) {
                 continue;
             }
@@ -242,13 +248,18 @@ record MembershipPolicy(
     }
 
     /** The answer of a process that has taken the member's place and waits under another id. */
-    private @Nullable ManagedStatus emptied(ClusterMember member) {
+    private @Nullable ManagedStatus replacement(ClusterMember member) {
         ManagedStatus status = peers.answers().get(urls(member));
         boolean replaced = status != null
                 && status.getCandidateId() != 0
                 && status.getCandidateId() != member.id()
                 && Survey.ownUrls(status).equals(urls(member));
-        return replaced && !connected.contains(member.id()) ? status : null;
+        return replaced ? status : null;
+    }
+
+    /** The same, once the member itself is gone. */
+    private @Nullable ManagedStatus emptied(ClusterMember member) {
+        return connected.contains(member.id()) ? null : replacement(member);
     }
 
     /** Those that wait to join, and that no membership change has added yet. */

@@ -104,6 +104,11 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
         return commits.isRefused();
     }
 
+    /** The engine's error while it {@link #isRefused}, otherwise empty. Any thread. */
+    public String refusal() {
+        return commits.refusal();
+    }
+
     /** Whether the live batch has reached a limit. Apply loop. */
     public boolean isFull() {
         return pending.isLiveFull();

@@ -43,6 +43,7 @@ public final class EngineCommitLoop implements AutoCloseable {
     private boolean running;
     private volatile boolean closing;
     private volatile boolean refused;
+    private volatile String lastError = "";
 
     /** A loop on real threads. */
     public EngineCommitLoop(DurationObserver commitDurations, StorageFaultListener faults) {
@@ -123,6 +124,7 @@ public final class EngineCommitLoop implements AutoCloseable {
             refused = false;
             return null;
         } catch (StorageException e) {
+            lastError = String.valueOf(e.getMessage());
             refused = true;
             return e;
         } catch (RuntimeException e) {
@@ -138,6 +140,10 @@ public final class EngineCommitLoop implements AutoCloseable {
     /** Whether the engine has not taken the last batch that it was given. Any thread. */
     boolean isRefused() {
         return refused;
+    }
+
+    String refusal() {
+        return refused ? lastError : "";
     }
 
     boolean isClosing() {

@@ -116,6 +116,8 @@ class MembershipPolicyTest {
         emptied(4);
         connected.add(4L);
         isGone(5);
+        assertThat(decide(10)).startsWith("Idle[obstacle=its predecessor, member 4, is still running");
+        runs(4, 5);
         assertThat(decide(10)).isEqualTo("Idle[obstacle=]");
     }
 

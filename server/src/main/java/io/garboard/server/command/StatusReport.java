@@ -68,7 +68,9 @@ record StatusReport(OverviewResponse overview, Map<String, String> failures, Ins
             output.line(
                     exitCode() == URGENT
                             ? "A member or the leader is missing. Ask again in a few seconds for the details."
-                            : "No problems.");
+                            : exitCode() == WARNING
+                                    ? "No problems, but not every member or endpoint has answered."
+                                    : "No problems.");
         }
     }
 
@@ -82,6 +84,9 @@ record StatusReport(OverviewResponse overview, Map<String, String> failures, Ins
                                 + ", reported by " + String.join(", ", problem.getReportedByList())
                         : ""));
         output.line("  " + problem.getText());
+        if (!problem.getError().isEmpty()) {
+            output.line("  Last error: " + problem.getError());
+        }
         output.line("  Next: " + problem.getAdvice());
         if (coded) {
             output.line("  See: docs/" + problem.getRunbook()
@@ -127,6 +132,7 @@ record StatusReport(OverviewResponse overview, Map<String, String> failures, Ins
                     .put("severity", severity(problem))
                     .put("since", Instant.ofEpochMilli(problem.getSinceMillis()).toString())
                     .put("text", problem.getText())
+                    .put("lastError", problem.getError())
                     .put("nextStep", problem.getAdvice())
                     .put("runbook", problem.getRunbook())
                     .putArray("reportedBy");

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 record PluginContext(ClassLoader loader) {
 
-    interface Call<T extends @Nullable Object, E extends Throwable> {
+    interface Call<T, E extends Throwable> {
         T run() throws E;
     }
 
@@ -22,7 +22,7 @@ record PluginContext(ClassLoader loader) {
         void run() throws E;
     }
 
-    <T extends @Nullable Object, E extends Throwable> T call(Call<T, E> call) throws E {
+    <T, E extends Throwable> T call(Call<T, E> call) throws E {
         ClassLoader before = enter();
         try {
             return call.run();

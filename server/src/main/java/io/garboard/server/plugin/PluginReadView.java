@@ -6,6 +6,7 @@ import io.garboard.spi.storage.StorageException;
 import io.garboard.spi.storage.Table;
 import io.garboard.spi.storage.ValueTarget;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** A plug-in's view and its cursors in their {@link PluginContext}. They are called for every row, so they do without reflection. */
@@ -13,7 +14,7 @@ record PluginReadView(PluginContext context, ReadView view) implements ReadView 
 
     @Override
     public byte @Nullable [] get(Table table, byte[] key) throws StorageException {
-        return context.<byte @Nullable [], StorageException>call(() -> view.get(table, key));
+        return context.call(() -> Optional.ofNullable(view.get(table, key))).orElse(null);
     }
 
     @Override

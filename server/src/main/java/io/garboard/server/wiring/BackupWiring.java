@@ -73,6 +73,12 @@ final class BackupWiring implements AutoCloseable {
         return store;
     }
 
+    /** Null if there is none. */
+    @Nullable
+    BackupConfig config() {
+        return backup;
+    }
+
     /** How often a running cluster that is being written to adds a file. */
     Duration changesEvery() {
         return backup == null ? Duration.ZERO : backup.changesEvery();

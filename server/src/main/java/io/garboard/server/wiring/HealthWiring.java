@@ -3,9 +3,11 @@ package io.garboard.server.wiring;
 import io.garboard.console.ConsoleService;
 import io.garboard.console.health.BackupCheck;
 import io.garboard.console.health.Check;
+import io.garboard.console.health.DriftCheck;
 import io.garboard.console.health.MemberCheck;
 import io.garboard.console.health.MetricCheck;
 import io.garboard.console.health.MetricReader;
+import io.garboard.console.health.OutcomeCheck;
 import io.garboard.console.health.PeerCheck;
 import io.garboard.console.health.Problem;
 import io.garboard.console.health.ProblemCode;
@@ -13,12 +15,16 @@ import io.garboard.console.health.ProblemList;
 import io.garboard.console.health.VolumeCheck;
 import io.garboard.console.overview.ClusterOverview;
 import io.garboard.console.overview.Facts;
+import io.garboard.console.wire.Fact;
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.Name;
 import io.garboard.core.service.Member;
 import io.garboard.core.service.MemberMetric;
+import io.garboard.core.service.RequestContext;
 import io.garboard.core.task.MemberThreads;
 import io.garboard.core.task.Poller;
+import io.garboard.encryption.config.EncryptionConfig;
+import io.garboard.etcd.rpc.MemberListRequest;
 import io.garboard.proxy.metrics.MetricsRegistry;
 import io.garboard.server.config.ServerConfig;
 import io.garboard.server.launch.DataDirectory;
@@ -29,6 +35,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -111,18 +118,30 @@ final class HealthWiring implements AutoCloseable {
     }
 
     /** Adds the checks of a running member, and returns its console. */
-    ConsoleService started(Member member, MetricsRegistry registry, BackupWiring backup) {
+    ConsoleService started(
+            Member member, MetricsRegistry registry, BackupWiring backup, @Nullable EncryptionConfig encryption) {
         add(backup::check);
         add(new PeerTrustCheck(config.proxy().api().tls(), config.proxy().peerTls(), member.auth()::isEnabled));
         register(registry);
         PeerCheck peers = new PeerCheck(member, System::nanoTime);
         BackupCheck backups = new BackupCheck(metrics, peers::reports, backup.changesEvery(), CLOCK);
         checks.addAll(List.of(new MemberCheck(problems.memberName(), member, System::nanoTime), peers, backups));
+        MemberListRequest linearizable =
+                MemberListRequest.newBuilder().setLinearizable(true).build();
+        add(new OutcomeCheck(
+                member.metrics(),
+                answer -> member.cluster().memberList(RequestContext.INTERNAL, linearizable, answer),
+                System::nanoTime));
+        add(new DriftCheck(peers::reportsByName));
+        List<Fact> settings =
+                ComparedSettings.of(member.metrics().value(MemberMetric.QUOTA_BYTES), encryption, backup.config());
         add(found -> backup.checkSharing(backups.writer().getBackupFull(), found));
         activity(() -> member.hasLeader() ? "catching up with the leader" : "");
         publish = () -> member.publishHealth(backups.own()
                 .setBackupFull(backup.savedFull())
                 .addAllFindings(problems.findings())
+                .addAllSettings(settings)
+                .setClockMillis(CLOCK.millis())
                 .setAppliedIndex(member.metrics().value(MemberMetric.PROPOSALS_APPLIED))
                 .build()
                 .toByteString());

@@ -105,7 +105,7 @@ public final class MemberAssembly implements ServerAssembly {
         ProxyServer proxy = null;
         EncryptionWiring encryption = null;
         HealthWiring health = starter.host().health();
-        ConsoleService console = health.started(member, metrics, backup);
+        ConsoleService console = health.started(member, metrics, backup, encryptionConfig);
         try {
             encryption =
                     EncryptionWiring.start(encryptionConfig, keyServices, member.encryption(), member.kv(), metrics);
@@ -120,6 +120,7 @@ public final class MemberAssembly implements ServerAssembly {
                     new ConsoleMethods(console),
                     managed == null ? null : managed::readiness,
                     kubernetes);
+            health.add(new ConnectionCheck(proxy.rejections()));
             // Probes must find a member that waits for a majority, however long that takes.
             proxy.startMetrics();
             if (managed != null) {

@@ -1,5 +1,6 @@
 package io.garboard.core.service;
 
+import io.garboard.core.cluster.LinkError;
 import io.garboard.core.disk.WalFsyncs;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +36,15 @@ public interface MemberMetrics {
     /** One for each prefix quota in force. */
     default List<PrefixUse> prefixUse() {
         return List.of();
+    }
+
+    default WriteOutcomes writes() {
+        return WriteOutcomes.NONE;
+    }
+
+    /** By member id, for the connections that are down or have broken in the last moments. */
+    default Map<Long, LinkError> linkErrors() {
+        return Map.of();
     }
 
     default WalFsyncs fsyncs() {

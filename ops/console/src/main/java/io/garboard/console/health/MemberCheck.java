@@ -32,6 +32,11 @@ public final class MemberCheck implements Check {
         if (!member.hasLeader()) {
             found.accept(ProblemCode.NO_QUORUM.of("There is no leader, so writes and linearizable reads fail"));
         }
+        if (member.metrics().value(MemberMetric.APPLY_STALLED) == 1) {
+            found.accept(ProblemCode.APPLY_STALLED
+                    .of("The backend accepts no writes")
+                    .withError(member.metrics().writes().backendError()));
+        }
         checkDisk(found);
         member.alarms().forEach(alarm -> found.accept(of(alarm)));
         long suggestedBytes = member.metrics().value(MemberMetric.SUGGESTED_MEMORY_BYTES);

@@ -10,7 +10,7 @@ import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The problems that follow from one member's metrics, with the thresholds of the alert rules. */
+/** The problems that follow from one member's metrics. */
 public final class MetricCheck implements Check {
     private static final double NEARLY_FULL = 0.8;
     private static final Duration CERTIFICATE_MIN = Duration.ofDays(14);
@@ -19,7 +19,6 @@ public final class MetricCheck implements Check {
     private record Rule(String metric, @Nullable Increase increase, int limit, Problem problem) {}
 
     private final List<Rule> rules = List.of(
-            gauge("garboard_apply_stalled", 0, ProblemCode.APPLY_STALLED.of("The backend accepts no writes")),
             gauge("garboard_log_repaired", 0, ProblemCode.WAL_DAMAGED.of("The WAL was corrupt at startup")),
             gauge("garboard_log_lacks_entries", 0, ProblemCode.WAL_DAMAGED.of("The WAL has lost entries")),
             gauge("garboard_engine_damaged_rows", 0, ProblemCode.BACKEND_DAMAGED.of("The backend has corrupt rows")),

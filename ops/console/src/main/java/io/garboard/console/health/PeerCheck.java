@@ -2,6 +2,7 @@ package io.garboard.console.health;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.garboard.console.wire.MemberHealth;
+import io.garboard.core.cluster.LinkError;
 import io.garboard.core.service.Member;
 import io.garboard.core.service.MemberMetric;
 import io.garboard.core.service.MemberReport;
@@ -23,6 +24,8 @@ public final class PeerCheck implements Check {
     private static final long POLL_NANOS = TimeUnit.SECONDS.toNanos(2);
     private static final int ENTRIES_BEHIND_MAX = 10_000;
 
+    private static final LinkError NO_ANSWER = new LinkError(LinkError.Kind.OTHER, "no answer");
+
     private record Poll(MemberListResponse list, Map<Long, MemberReport> reports) {}
 
     private final Member member;
@@ -39,6 +42,19 @@ public final class PeerCheck implements Check {
     /** Of the members that answered the last poll, this one included. Any thread. */
     public Collection<MemberReport> reports() {
         return last.reports.values();
+    }
+
+    /** The same by name. */
+    public Map<String, MemberReport> reportsByName() {
+        Poll poll = last;
+        Map<String, MemberReport> named = new HashMap<>();
+        for (var peer : poll.list.getMembersList()) {
+            MemberReport report = poll.reports.get(peer.getID());
+            if (report != null && !peer.getName().isEmpty()) {
+                named.put(peer.getName(), report);
+            }
+        }
+        return named;
     }
 
     /** Empty for a release that reports none. */
@@ -62,11 +78,20 @@ public final class PeerCheck implements Check {
                                     .then(list -> member.reportOfAll(reports -> last = new Poll(list, reports))));
         }
         Poll poll = last;
-        judge(poll.list, poll.reports, member.metrics().value(MemberMetric.PROPOSALS_APPLIED), found);
+        judge(
+                poll.list,
+                poll.reports,
+                member.metrics().value(MemberMetric.PROPOSALS_APPLIED),
+                member.metrics().linkErrors(),
+                found);
     }
 
     static void judge(
-            MemberListResponse list, Map<Long, MemberReport> reports, long appliedIndex, Consumer<Problem> found) {
+            MemberListResponse list,
+            Map<Long, MemberReport> reports,
+            long appliedIndex,
+            Map<Long, LinkError> errors,
+            Consumer<Problem> found) {
         long self = list.getHeader().getMemberId();
         Map<Long, String> names = new HashMap<>();
         for (var peer : list.getMembersList()) {
@@ -75,8 +100,11 @@ public final class PeerCheck implements Check {
             names.put(id, name);
             if (!reports.containsKey(id) && !BrokenLinks.isReached(id, reports)) {
                 ProblemCode code = peer.getIsLearner() ? ProblemCode.LEARNER_DOWN : ProblemCode.MEMBER_DOWN;
-                found.accept(code.of(name + " is unreachable at " + String.join(", ", peer.getPeerURLsList()))
-                        .about(name));
+                Problem down = code.of(name + " is unreachable at " + String.join(", ", peer.getPeerURLsList()))
+                        .about(name);
+                LinkError error = errors.getOrDefault(id, NO_ANSWER);
+                found.accept(
+                        down.withError(error).withNextStep(LinkAdvice.forSilentMember(error.kind(), code.nextStep())));
             }
             MemberReport report = reports.getOrDefault(id, MemberReport.NONE);
             // An earlier release does not judge its own disk.
@@ -87,9 +115,14 @@ public final class PeerCheck implements Check {
         for (List<Long> ends : BrokenLinks.among(reports)) {
             if (ends.contains(self) && names.keySet().containsAll(ends)) {
                 String pair = ends.stream().map(names::get).sorted().collect(Collectors.joining(" and "));
-                found.accept(ProblemCode.BROKEN_LINK
+                Problem broken = ProblemCode.BROKEN_LINK
                         .of("The link between " + pair + " is broken")
-                        .about(pair));
+                        .about(pair);
+                LinkError error = errors.get(ends.get(0) == self ? ends.get(1) : ends.get(0));
+                found.accept(
+                        error == null
+                                ? broken
+                                : broken.withError(error).withNextStep(LinkAdvice.forRunningMember(error.kind())));
             }
         }
         long behind = reports.values().stream()

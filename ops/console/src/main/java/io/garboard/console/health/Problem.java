@@ -1,16 +1,31 @@
 package io.garboard.console.health;
 
+import io.garboard.core.cluster.LinkError;
+
 /**
  * A condition that a check has found just now.
  *
  * @param subject tells problems of one code apart, and stays the same while the text changes
+ * @param text the same on all members that see the same
+ * @param error the last one that this member saw; empty if there is none, or the text has it
+ * @param errorKind a {@link LinkError.Kind} if the error is a peer connection's, otherwise empty
  */
-public record Problem(ProblemCode code, String subject, String text, String nextStep) {
+public record Problem(ProblemCode code, String subject, String text, String nextStep, String error, String errorKind) {
+
     public Problem about(String other) {
-        return new Problem(code, other, text, nextStep);
+        return new Problem(code, other, text, nextStep, error, errorKind);
     }
 
     public Problem withNextStep(String other) {
-        return new Problem(code, subject, text, other);
+        return new Problem(code, subject, text, other, error, errorKind);
+    }
+
+    public Problem withError(String other) {
+        return new Problem(code, subject, text, nextStep, other, "");
+    }
+
+    Problem withError(LinkError link) {
+        return new Problem(
+                code, subject, text, nextStep, link.text(), link.kind().name());
     }
 }

@@ -28,6 +28,18 @@ public enum ProblemCode {
             "troubleshooting.md#disk-full",
             "Free some space on the backend's disk. If it has enough, look for the backend's error in the log."),
     MEMBER_WAITING(Severity.URGENT, 5, "self-managed.md#when-a-member-waits", "If this lasts, follow the runbook."),
+    // Longer than one failure counts, so that it takes several.
+    WRITES_FAIL(
+            Severity.URGENT,
+            11,
+            "troubleshooting.md#requests-fail",
+            "Check the members' disks and CPU limits, and the network between them, its MTU included."),
+    READS_FAIL(
+            Severity.URGENT,
+            5,
+            "troubleshooting.md#requests-fail",
+            "Check this member's connection to the leader, its disk and its CPU limit."),
+    CLIENTS_REJECTED(Severity.URGENT, 0, "troubleshooting.md#requests-fail", "Correct what the error names."),
     NOSPACE_ALARM(
             Severity.URGENT,
             0,
@@ -47,7 +59,7 @@ public enum ProblemCode {
             Severity.URGENT,
             3,
             "troubleshooting.md#a-member-is-down",
-            "Start it, or replace it if its disk is lost. Do not restart other members meanwhile."),
+            "Read the end of its log and start it, or replace it if its disk is lost. Do not restart other members meanwhile."),
     CERTIFICATE_EXPIRED(
             Severity.URGENT,
             0,
@@ -111,6 +123,18 @@ public enum ProblemCode {
             10,
             "troubleshooting.md#slow-disk-or-broken-link",
             "Check its disk and its connection to the leader."),
+    HANDSHAKES_FAIL(
+            Severity.WARNING,
+            0,
+            "troubleshooting.md#requests-fail",
+            "If that client is yours, check its certificate, and that each side trusts the other's CA."),
+    CLOCKS_DIFFER(Severity.WARNING, 20, "troubleshooting.md#members-differ", "Synchronize the clocks, as with NTP."),
+    SETTINGS_DIFFER(
+            Severity.WARNING,
+            30,
+            "troubleshooting.md#members-differ",
+            "Give all members the same setting, and restart them one at a time."),
+    VERSIONS_DIFFER(Severity.WARNING, 1800, "troubleshooting.md#members-differ", "Finish the upgrade."),
     PEERS_TRUST_CLIENTS(
             Severity.WARNING,
             0,
@@ -225,7 +249,15 @@ public enum ProblemCode {
 
     /** Whether it can keep users from logging in. {@code /readyz} and {@code /metrics} tell anybody about these. */
     public boolean isOutage() {
-        return this == NO_QUORUM || this == DISK_HUNG || this == APPLY_STALLED || this == MEMBER_WAITING;
+        return switch (this) {
+            case NO_QUORUM, DISK_HUNG, APPLY_STALLED, MEMBER_WAITING, WRITES_FAIL, READS_FAIL -> true;
+            default -> false;
+        };
+    }
+
+    /** Whether it adds nothing to a list that has the other. */
+    public boolean followsFrom(ProblemCode other) {
+        return (this == WRITES_FAIL || this == READS_FAIL) && other.isOutage() && other.compareTo(this) < 0;
     }
 
     /** A command that shows more and changes nothing; empty if there is none. */
@@ -238,8 +270,12 @@ public enum ProblemCode {
         };
     }
 
+    String nextStep() {
+        return nextStep;
+    }
+
     public Problem of(String text) {
-        return new Problem(this, "", text, nextStep);
+        return new Problem(this, "", text, nextStep, "", "");
     }
 
     /** Empty for a code of a later release. */

@@ -54,7 +54,8 @@ public final class ProblemList {
             Key key = new Key(problem.code(), problem.subject());
             if (counts.merge(key.code, 1, Integer::sum) <= PER_CODE_MAX && present.add(key)) {
                 Onset onset = onsets.computeIfAbsent(key, first -> now);
-                if (now.nanos - onset.nanos >= key.code.graceNanos) {
+                if (now.nanos - onset.nanos >= key.code.graceNanos
+                        && next.keySet().stream().noneMatch(worse -> key.code.followsFrom(worse.code))) {
                     next.put(key, finding(problem, onset));
                 }
             }
@@ -65,17 +66,22 @@ public final class ProblemList {
     }
 
     private Finding finding(Problem problem, Onset onset) {
-        String text = problem.text();
         return Finding.newBuilder()
                 .setCode(problem.code().code())
                 .setUrgent(problem.code().isUrgent())
                 .setSinceMillis(onset.millis)
-                .setText(text.length() > TEXT_MAX ? text.substring(0, TEXT_MAX) + "..." : text)
+                .setText(shortened(problem.text()))
+                .setError(shortened(problem.error()))
+                .setErrorKind(problem.errorKind())
                 .setAdvice(problem.nextStep())
                 .setCommand(problem.code().command())
                 .setRunbook(problem.code().runbook())
                 .addReportedBy(memberName)
                 .build();
+    }
+
+    private static String shortened(String text) {
+        return text.length() > TEXT_MAX ? text.substring(0, TEXT_MAX) + "..." : text;
     }
 
     private void logChanges(Map<Key, Finding> next, Onset now) {
@@ -96,6 +102,7 @@ public final class ProblemList {
                         .addKeyValue("code", finding.getCode())
                         .addKeyValue("severity", key.code.severity())
                         .addKeyValue("problem", finding.getText())
+                        .addKeyValue("lastError", finding.getError())
                         .addKeyValue("nextStep", finding.getAdvice())
                         .addKeyValue("runbook", finding.getRunbook())
                         .log("problem began");

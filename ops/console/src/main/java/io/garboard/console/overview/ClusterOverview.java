@@ -64,8 +64,10 @@ public final class ClusterOverview {
                 .setClusterVersion(member.clusterVersion())
                 .setListsProblems(true)
                 .addAllMembers(seen)
-                .addAllFindings(Overviews.merge(reports.values().stream()
-                        .flatMap(report -> PeerCheck.health(report).getFindingsList().stream())));
+                .addAllFindings(Causes.of(
+                        seen,
+                        Overviews.merge(reports.values().stream()
+                                .flatMap(report -> PeerCheck.health(report).getFindingsList().stream()))));
         var voters = members.stream().filter(listed -> !listed.getIsLearner()).toList();
         facts.addTo(
                 overview,

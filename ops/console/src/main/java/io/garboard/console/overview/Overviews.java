@@ -5,6 +5,7 @@ import io.garboard.console.wire.Finding;
 import io.garboard.console.wire.MemberOverview;
 import io.garboard.console.wire.MemberOverview.Role;
 import io.garboard.console.wire.OverviewResponse;
+import io.garboard.core.cluster.LinkError;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -18,6 +19,12 @@ public final class Overviews {
                     (Finding finding) -> !finding.getUrgent())
             .thenComparing(finding -> ProblemCode.parse(finding.getCode()).orElse(ProblemCode.DATA_SET_ASIDE))
             .thenComparing(Finding::getText);
+
+    /** Weakest first: no error, any error, a peer connection's timeout, and then one that names its cause. */
+    static final Comparator<Finding> EVIDENCE = Comparator.comparing(
+                    (Finding finding) -> !finding.getErrorKind().isEmpty())
+            .thenComparing(finding -> !finding.getError().isEmpty())
+            .thenComparing(finding -> !finding.getErrorKind().equals(LinkError.Kind.OTHER.name()));
 
     private Overviews() {}
 
@@ -34,8 +41,15 @@ public final class Overviews {
     /** Lists a problem that several members report once. */
     static List<Finding> merge(Stream<Finding> findings) {
         Map<List<String>, Finding> merged = new HashMap<>();
-        findings.forEach(finding ->
-                merged.merge(List.of(finding.getCode(), finding.getText()), finding, (one, other) -> one.toBuilder()
+        findings.forEach(
+                finding -> merged.merge(List.of(finding.getCode(), finding.getText()), finding, Overviews::join));
+        return merged.values().stream().sorted(WORST_FIRST).toList();
+    }
+
+    /** Two members' reports of one problem. The one with the better evidence gives the error and the next step. */
+    static Finding join(Finding one, Finding other) {
+        return (EVIDENCE.compare(one, other) >= 0 ? one : other)
+                .toBuilder()
                         .setSinceMillis(Math.min(one.getSinceMillis(), other.getSinceMillis()))
                         .clearReportedBy()
                         .addAllReportedBy(
@@ -43,8 +57,7 @@ public final class Overviews {
                                         .distinct()
                                         .sorted()
                                         .toList())
-                        .build()));
-        return merged.values().stream().sorted(WORST_FIRST).toList();
+                        .build();
     }
 
     /** Takes the answer that reaches the most members, and adds those that only other answers know. */
@@ -73,7 +86,7 @@ public final class Overviews {
                 .clearMembers()
                 .addAllMembers(members)
                 .clearFindings()
-                .addAllFindings(merge(findings.stream()))
+                .addAllFindings(Causes.of(members, merge(findings.stream())))
                 .build();
     }
 

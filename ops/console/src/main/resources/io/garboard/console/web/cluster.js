@@ -45,12 +45,13 @@ export function cluster(page) {
   };
 }
 
-function finding({ urgent, text, advice, command, code, since_millis, runbook, reported_by = [] }) {
+function finding({ urgent, text, error, advice, command, code, since_millis, runbook, reported_by = [] }) {
   const since = new Date(Number(since_millis)).toLocaleString();
   return html(
     'li',
     { class: urgent && 'urgent' },
     html('strong', {}, urgent ? `Urgent: ${text}` : text),
+    ...(error ? [html('p', {}, `Last error: ${error}`)] : []),
     html('p', {}, advice ?? ''),
     ...(command ? [html('code', { class: 'command' }, command)] : []),
     html('p', { class: 'aside' }, `${code} · since ${since} · reported by ${reported_by.join(', ')} · docs/${runbook}`),

@@ -2,6 +2,7 @@ package io.garboard.console.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.garboard.console.wire.Fact;
 import io.garboard.console.wire.MemberHealth;
 import io.garboard.core.service.MemberReport;
 import io.garboard.core.service.MemberSoftware;
@@ -127,7 +128,7 @@ class ChecksTest {
         for (int id = 1; id <= 3; id++) {
             list.addMembersBuilder().setID(id);
         }
-        return codes(found -> PeerCheck.judge(list.build(), reports, 5, found));
+        return codes(found -> PeerCheck.judge(list.build(), reports, 5, Map.of(), found));
     }
 
     @Test
@@ -138,6 +139,32 @@ class ChecksTest {
                 .containsExactly("broken_link");
         assertThat(seenByFirst(Map.of(1L, report(at(5)), 2L, report(at(20_000)), 3L, MemberReport.NONE)))
                 .containsExactly("member_lagging");
+    }
+
+    @Test
+    void membersAreCompared() {
+        Map<String, MemberReport> reports = new HashMap<>(Map.of("old", MemberReport.NONE));
+        for (String name : List.of("m1", "m2", "m3")) {
+            reports.put(name, report(at(1).setClockMillis(1_000).addSettings(quota("2"))));
+        }
+        Check drift = new DriftCheck(() -> reports);
+        assertThat(codes(drift)).isEmpty();
+
+        MemberHealth odd = at(1).setClockMillis(61_000).addSettings(quota("8")).build();
+        reports.put("m2", new MemberReport(new MemberSoftware("2", "sqlite"), 0, List.of(), odd.toByteString()));
+        List<Problem> found = new ArrayList<>();
+        drift.run(found::add);
+
+        assertThat(found)
+                .extracting(problem -> problem.error().isEmpty() ? problem.text() : problem.error())
+                .containsExactly(
+                        "The members differ in version: 2 on m2; 1 on m1, m3",
+                        "The members differ in quota: 8 on m2; 2 on m1, m3",
+                        "m2 is 60 s ahead of m1");
+    }
+
+    private static Fact quota(String value) {
+        return Fact.newBuilder().setName("quota").setText(value).build();
     }
 
     @Test

@@ -1,6 +1,7 @@
 package io.garboard.core.member.peers;
 
 import io.garboard.core.cluster.ClusterMember;
+import io.garboard.core.cluster.LinkError;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.member.state.Scheduler;
 import io.garboard.core.membership.ClusterMembership;
@@ -12,6 +13,7 @@ import io.garboard.core.peer.wire.PeerReachRequest;
 import io.garboard.core.peer.wire.PeerReachResponse;
 import io.garboard.core.peer.wire.PeerRequest;
 import io.garboard.core.peer.wire.PeerResponse;
+import io.garboard.core.raft.LogPosition;
 import io.garboard.core.raft.MemberProgress;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -154,8 +156,11 @@ public final class LinkMonitor {
                 request(List.of()),
                 config.electionMillis() / 2,
                 responses -> {
-                    PeerReachResponse.Builder reached =
-                            PeerReachResponse.newBuilder().addAllMemberIds(responses.keySet());
+                    LogPosition logEnd = node.position().logEnd();
+                    PeerReachResponse.Builder reached = PeerReachResponse.newBuilder()
+                            .addAllMemberIds(responses.keySet())
+                            .setLastIndex(logEnd.index())
+                            .setLastTerm(logEnd.term());
                     if (node.unavailability().isEmpty()) {
                         reached.addMemberIds(config.memberId());
                     }
@@ -171,13 +176,21 @@ public final class LinkMonitor {
                 .toList();
     }
 
+    /** By member id. Any thread. */
+    public Map<Long, LinkError> errors() {
+        Map<Long, LinkError> errors = new HashMap<>();
+        members.members()
+                .forEach(member -> network.linkError(member.id()).ifPresent(error -> errors.put(member.id(), error)));
+        return errors;
+    }
+
     private List<ClusterMember> find(List<Long> ids) {
         return members.members().stream()
                 .filter(member -> member.id() != config.memberId() && ids.contains(member.id()))
                 .toList();
     }
 
-    private static PeerRequest request(List<Long> ids) {
+    static PeerRequest request(List<Long> ids) {
         return PeerRequest.newBuilder()
                 .setReach(PeerReachRequest.newBuilder().addAllMemberIds(ids))
                 .build();

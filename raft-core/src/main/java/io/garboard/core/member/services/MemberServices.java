@@ -1,6 +1,7 @@
 package io.garboard.core.member.services;
 
 import io.garboard.core.backup.ClientSnapshots;
+import io.garboard.core.member.peers.CommitMonitor;
 import io.garboard.core.member.peers.LeaderRequests;
 import io.garboard.core.member.peers.LinkMonitor;
 import io.garboard.core.member.peers.PeerPoll;
@@ -29,6 +30,7 @@ public final class MemberServices {
     private final ClientSnapshots clientSnapshots;
     private final LeaderRequests leaderRequests;
     private final LinkMonitor links;
+    private final CommitMonitor commits;
     private final RaftKvService kv;
     private final RaftLeaseService lease;
     private final RaftMaintenanceService maintenance;
@@ -60,6 +62,7 @@ public final class MemberServices {
         clientSnapshots = new ClientSnapshots(environment.threads(), state.storage(), faults);
         leaderRequests = new LeaderRequests(node, network, scheduler, config.requestMillis());
         links = new LinkMonitor(node, config.node(), network, state.members(), scheduler);
+        commits = new CommitMonitor(node, config.node(), network, state.members(), scheduler);
         kv = new RaftKvService(proposals, space.writes, reads, state);
         lease = new RaftLeaseService(proposals, space.writes, leaderRequests, state);
         maintenance = new RaftMaintenanceService(
@@ -92,6 +95,7 @@ public final class MemberServices {
     /** On the scheduler. */
     public void checkPeers() {
         links.check();
+        commits.check();
         leaderRequests.retryUnanswered();
     }
 

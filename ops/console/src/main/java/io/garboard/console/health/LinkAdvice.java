@@ -1,0 +1,34 @@
+package io.garboard.console.health;
+
+import io.garboard.core.cluster.LinkError;
+
+/** The next step that follows from a peer connection's error. */
+public final class LinkAdvice {
+
+    private LinkAdvice() {}
+
+    /** For a member that is known to run. */
+    public static String forRunningMember(LinkError.Kind kind) {
+        return switch (kind) {
+            case REFUSED -> "Compare its --listen-peer-urls with the member list, and check the firewall.";
+            case DNS -> "Repair the DNS server, or the record of that name.";
+            case TLS ->
+                "Check the peer certificates, their CA and the clocks. Changed files are reloaded within seconds.";
+            case REJECTED -> "The connection is rejected: correct what the error names.";
+            case ENTRIES_LOST ->
+                "Heartbeats arrive, but entries do not. Check the MTU between the members, as with ping -M do -s 1472.";
+            case OTHER ->
+                "Check routes and firewalls between the peer URLs, in both directions, and the members' CPU limits.";
+        };
+    }
+
+    /** For a member of which only the error is known. */
+    static String forSilentMember(LinkError.Kind kind, String ifStopped) {
+        return switch (kind) {
+            case REFUSED -> ifStopped;
+            case OTHER ->
+                "Check that its machine runs, then its CPU limit and the network to its peer URL. Do not restart other members meanwhile.";
+            default -> forRunningMember(kind);
+        };
+    }
+}

@@ -1,0 +1,133 @@
+package io.garboard.console.overview;
+
+import io.garboard.console.health.LinkAdvice;
+import io.garboard.console.health.ProblemCode;
+import io.garboard.console.wire.Finding;
+import io.garboard.console.wire.MemberOverview;
+import io.garboard.console.wire.MemberOverview.Role;
+import io.garboard.core.cluster.LinkError;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Each member reports what it sees. This reduces their reports to one entry for each cause, which agrees with the table of members. */
+final class Causes {
+
+    private final List<MemberOverview> members;
+    private final List<Finding> findings;
+
+    private Causes(List<MemberOverview> members, List<Finding> findings) {
+        this.members = members;
+        this.findings = new ArrayList<>(findings);
+    }
+
+    static List<Finding> of(List<MemberOverview> members, List<Finding> findings) {
+        Causes causes = new Causes(members, findings);
+        causes.explainRunningMembers();
+        causes.dropSymptoms();
+        return causes.findings;
+    }
+
+    private void explainRunningMembers() {
+        // A member that waits has said why, and that is why the others miss it. One without an id has no data in use.
+        Set<String> waiting = new HashSet<>(reporters(ProblemCode.MEMBER_WAITING));
+        waiting.addAll(names(
+                member -> member.getRole() == Role.WAITING && member.getId().isEmpty()));
+        findings.removeIf(finding -> isDown(finding, waiting));
+        Set<String> answering = names(member -> member.getRole() != Role.UNREACHABLE);
+        Set<String> voting = names(member -> member.getRole() != Role.UNREACHABLE
+                && member.getRole() != Role.LEARNER
+                && !waiting.contains(member.getName()));
+        List<Finding> cutOff =
+                findings.stream().filter(finding -> isDown(finding, answering)).toList();
+        Set<String> leaderless = reporters(ProblemCode.NO_QUORUM);
+        Optional<String> leader = names(member -> member.getRole() == Role.LEADER).stream()
+                .filter(name -> !leaderless.contains(name))
+                .findAny();
+        if (leader.isPresent() && !leaderless.isEmpty()) {
+            fold(
+                    cutOff.stream()
+                            .filter(finding ->
+                                    isDown(finding, leaderless) || leaderless.containsAll(finding.getReportedByList()))
+                            .toList(),
+                    leader.get() + " leads, but does not reach " + String.join(", ", sorted(leaderless))
+                            + ", whose clients' requests fail");
+        } else if (!leaderless.isEmpty() && !cutOff.isEmpty() && 2 * voting.size() > members.size()) {
+            fold(cutOff, "There is no leader: a majority of the members runs, but they do not reach each other");
+        }
+        findings.replaceAll(finding -> isDown(finding, answering)
+                ? finding.toBuilder()
+                        .setAdvice("It answers clients. " + LinkAdvice.forRunningMember(kind(finding)))
+                        .build()
+                : finding);
+    }
+
+    /** Replaces the reports of a missing leader, and these of missing members, with one. */
+    private void fold(List<Finding> cutOff, String text) {
+        List<Finding> leaderless = findings.stream()
+                .filter(finding -> is(finding, ProblemCode.NO_QUORUM))
+                .toList();
+        Finding evidence = Stream.concat(cutOff.stream(), leaderless.stream())
+                .max(Overviews.EVIDENCE)
+                .orElseThrow();
+        Finding merged = leaderless.stream().reduce(Overviews::join).orElseThrow();
+        int place = findings.indexOf(leaderless.get(0));
+        findings.removeAll(leaderless);
+        findings.add(
+                place,
+                merged.toBuilder()
+                        .setText(text)
+                        .setError(evidence.getError())
+                        .setErrorKind(evidence.getErrorKind())
+                        .setAdvice(LinkAdvice.forRunningMember(kind(evidence)))
+                        .setRunbook(ProblemCode.BROKEN_LINK.runbook())
+                        .build());
+        findings.removeAll(cutOff);
+    }
+
+    private void dropSymptoms() {
+        List<ProblemCode> codes = findings.stream()
+                .flatMap(finding -> ProblemCode.parse(finding.getCode()).stream())
+                .toList();
+        findings.removeIf(finding -> ProblemCode.parse(finding.getCode())
+                .filter(code -> codes.stream().anyMatch(code::followsFrom))
+                .isPresent());
+    }
+
+    private static LinkError.Kind kind(Finding finding) {
+        return Stream.of(LinkError.Kind.values())
+                .filter(kind -> kind.name().equals(finding.getErrorKind()))
+                .findAny()
+                .orElse(LinkError.Kind.OTHER);
+    }
+
+    /** By the text, which is the same in every release. */
+    private static boolean isDown(Finding finding, Set<String> names) {
+        return (is(finding, ProblemCode.MEMBER_DOWN) || is(finding, ProblemCode.LEARNER_DOWN))
+                && names.stream().anyMatch(name -> finding.getText().startsWith(name + " is unreachable at "));
+    }
+
+    private static boolean is(Finding finding, ProblemCode code) {
+        return finding.getCode().equals(code.code());
+    }
+
+    private Set<String> reporters(ProblemCode code) {
+        return findings.stream()
+                .filter(finding -> is(finding, code))
+                .flatMap(finding -> finding.getReportedByList().stream())
+                .collect(Collectors.toSet());
+    }
+
+    private Set<String> names(Predicate<MemberOverview> which) {
+        return members.stream().filter(which).map(MemberOverview::getName).collect(Collectors.toSet());
+    }
+
+    private static List<String> sorted(Set<String> names) {
+        return names.stream().sorted().toList();
+    }
+}

@@ -1,0 +1,119 @@
+package io.garboard.core.member.peers;
+
+import io.garboard.core.cluster.ClusterMember;
+import io.garboard.core.member.state.Scheduler;
+import io.garboard.core.membership.ClusterMembership;
+import io.garboard.core.node.NodeConfig;
+import io.garboard.core.node.NodeStatus;
+import io.garboard.core.node.RaftNode;
+import io.garboard.core.peer.PeerNetwork;
+import io.garboard.core.peer.wire.PeerReachResponse;
+import io.garboard.core.peer.wire.PeerRequest;
+import io.garboard.core.peer.wire.PeerResponse;
+import io.garboard.core.raft.LogPosition;
+import io.garboard.core.raft.MemberProgress;
+import io.garboard.core.raft.RoleKind;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Has a leader resign whose heartbeats arrive but whose entries do not, as when its links drop large packets. Followers that have
+ * received the entries wait for their disks, and another leader would not help. Confined to the scheduler.
+ */
+public final class CommitMonitor {
+
+    /** Longer than the largest entry takes on a slow link. */
+    private static final int PATIENCE_ELECTIONS = 5;
+
+    private final RaftNode node;
+    private final NodeConfig config;
+    private final PeerNetwork network;
+    private final ClusterMembership members;
+    private final Scheduler scheduler;
+
+    /** Rises with every commit and every voter's acknowledgement. */
+    private long progress;
+
+    private long progressNanos;
+
+    public CommitMonitor(
+            RaftNode node, NodeConfig config, PeerNetwork network, ClusterMembership members, Scheduler scheduler) {
+        this.node = node;
+        this.config = config;
+        this.network = network;
+        this.members = members;
+        this.scheduler = scheduler;
+    }
+
+    public void check() {
+        NodeStatus status = node.status();
+        long before = progress;
+        progress = progressOf(status);
+        if (progress != before || status.role() != RoleKind.LEADER || status.lastIndex() <= status.commitIndex()) {
+            progressNanos = scheduler.nanoTime();
+        } else if (TimeUnit.NANOSECONDS.toMillis(scheduler.nanoTime() - progressNanos)
+                >= PATIENCE_ELECTIONS * config.electionMillis()) {
+            progressNanos = scheduler.nanoTime();
+            askVoters(status);
+        }
+    }
+
+    private static long progressOf(NodeStatus status) {
+        long sum = status.term() + status.commitIndex();
+        for (MemberProgress member : status.progress()) {
+            sum += member.isLearner() ? 0 : member.matchIndex();
+        }
+        return sum;
+    }
+
+    private void askVoters(NodeStatus stuck) {
+        List<ClusterMember> others = members.members().stream()
+                .filter(member -> !member.learner() && member.id() != config.memberId())
+                .toList();
+        PeerRequest request =
+                LinkMonitor.request(others.stream().map(ClusterMember::id).toList());
+        PeerPoll.ask(network, others, request, config.electionMillis(), responses -> {
+            long successor = successor(responses, (others.size() + 1) / 2 + 1, stuck.term(), stuck.commitIndex());
+            if (successor != 0 && progressOf(node.status()) == progressOf(stuck)) {
+                node.resignTo(successor);
+            }
+        });
+    }
+
+    /** The voter that a quorum without this leader would elect, if none of them has received its entries; otherwise 0. */
+    static long successor(Map<Long, PeerResponse> responses, int quorum, long term, long commitIndex) {
+        List<Long> starved = responses.keySet().stream()
+                .filter(id -> {
+                    LogPosition end = logEnd(responses, id);
+                    // An earlier release does not tell.
+                    return end.index() > 0 && (end.term() < term || end.index() <= commitIndex);
+                })
+                .sorted(Comparator.<Long>comparingLong(
+                                id -> logEnd(responses, id).term())
+                        .thenComparingLong(id -> logEnd(responses, id).index())
+                        .thenComparingLong(id -> id)
+                        .reversed())
+                .toList();
+        if (starved.isEmpty() || starved.size() < responses.size()) {
+            return 0;
+        }
+        long best = starved.get(0);
+        List<Long> reached = reach(responses, best).getMemberIdsList();
+        return reached.contains(best)
+                        && logEnd(responses, best).index() >= commitIndex
+                        && starved.stream().filter(reached::contains).count() >= quorum
+                ? best
+                : 0;
+    }
+
+    private static LogPosition logEnd(Map<Long, PeerResponse> responses, long id) {
+        PeerReachResponse reach = reach(responses, id);
+        return new LogPosition(reach.getLastIndex(), reach.getLastTerm());
+    }
+
+    private static PeerReachResponse reach(Map<Long, PeerResponse> responses, long id) {
+        return responses.getOrDefault(id, PeerResponse.getDefaultInstance()).getReach();
+    }
+}
