@@ -1,6 +1,7 @@
 package io.garboard.conformance.cluster;
 
 import io.garboard.conformance.harness.ServerKind;
+import io.garboard.conformance.harness.SlowDisk;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -10,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Members of a cluster die, stand still and lose each other under load: no acknowledged write may be lost, no read stale,
- * no event missed or repeated. {@code -Dseed=N} replays the plan, {@code -Dseeds=N} runs more of them, {@code -Dmembers=5}
+ * no event missed or repeated, and no outage hidden from {@code garboard status}. {@code -Dseed=N} replays the plan, {@code -Dseeds=N} runs more of them, {@code -Dmembers=5}
  * lets two of five suffer at a time.
  */
 @Tag("conformance")
@@ -48,10 +49,17 @@ class ChaosTest {
         return plan;
     }
 
+    private static List<Outage> outages(Random random) {
+        List<Outage> outages = new ArrayList<>(List.of(Outage.values()));
+        Collections.shuffle(outages, random);
+        outages.removeIf(outage -> outage == Outage.ALL_DISKS_HUNG && !SlowDisk.isAvailable());
+        return outages;
+    }
+
     private static void run(long seed, List<ServerKind> kinds) throws Exception {
         List<List<Fault>> plan = plan(new Random(seed), kinds.size());
         try (ChaosRun run = new ChaosRun(seed, kinds, member -> {})) {
-            run.run(plan);
+            run.run(plan, outages(new Random(seed)));
             System.out.println("seed " + seed + ": " + run.summary());
         } catch (AssertionError e) {
             throw new AssertionError(

@@ -85,8 +85,12 @@ public final class ClusterUnderLoad implements AutoCloseable {
         long now = System.nanoTime();
         Await.eagerly(TIMEOUT, () -> "no write: " + when + "\n" + logs.get(), () -> {
             watches.values().forEach(FollowedWatch::follow);
-            return clients.stream().anyMatch(client -> client.hasWrittenSince(now));
+            return hasWrittenSince(now);
         });
+    }
+
+    boolean hasWrittenSince(long nanos) {
+        return clients.stream().anyMatch(client -> client.hasWrittenSince(nanos));
     }
 
     /** The longest time without the end of any client's acknowledged write, between two moments of the system's clock. */

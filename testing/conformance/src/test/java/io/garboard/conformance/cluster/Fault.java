@@ -1,9 +1,14 @@
 package io.garboard.conformance.cluster;
 
+import com.google.protobuf.ByteString;
+import io.garboard.conformance.harness.EtcdClient;
 import io.garboard.conformance.harness.PeerLinks;
 import io.garboard.conformance.harness.ServerProcess;
+import io.garboard.etcd.rpc.DeleteRangeRequest;
+import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 
 /** What happens to a cluster, to its leader and one of the others, and how it is made good. */
 enum Fault {
@@ -18,6 +23,11 @@ enum Fault {
     /** The follower hears nothing and stands for election; the leader hears it. */
     FOLLOWER_DEAF((leader, other, links) -> links.stallOneWay(leader.name(), other.name())),
     FOLLOWER_MUTE((leader, other, links) -> links.stallOneWay(other.name(), leader.name())),
+    /** Its heartbeats arrive, and nothing commits until another member leads. */
+    LEADER_LOSES_LARGE_PACKETS((leader, other, links) -> {
+        links.loseLargePackets(leader.name());
+        proposeLargeEntry(leader);
+    }),
     LINK_SEVERED((leader, other, links) -> links.sever(leader.name(), other.name()));
 
     @SuppressWarnings("ImmutableEnumChecker") // all are lambdas that capture nothing
@@ -41,6 +51,18 @@ enum Fault {
 
     void end(ServerProcess leader, ServerProcess other, PeerLinks links) throws IOException {
         ending.take(leader, other, links);
+    }
+
+    /** It changes nothing, and is not expected to commit. */
+    static void proposeLargeEntry(ServerProcess member) {
+        DeleteRangeRequest request = DeleteRangeRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8("x".repeat(3_000)))
+                .build();
+        try (EtcdClient client = member.connect()) {
+            var unused = client.kv().withDeadlineAfter(3, TimeUnit.SECONDS).deleteRange(request);
+        } catch (StatusRuntimeException e) {
+            // The entry is in the leader's log, or the leadership has moved.
+        }
     }
 
     private static void heal(ServerProcess leader, ServerProcess other, PeerLinks links) throws IOException {

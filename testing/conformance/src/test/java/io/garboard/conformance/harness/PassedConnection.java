@@ -86,11 +86,11 @@ final class PassedConnection {
             InputStream in = from.getInputStream();
             OutputStream out = to.getOutputStream();
             for (int length = in.read(buffer); length >= 0; length = in.read(buffer)) {
-                links.awaitOpen(way);
+                links.awaitOpen(way, length);
                 out.write(buffer, 0, length);
             }
             // That the connection ended is news too, which must not get through a line that stands still.
-            links.awaitOpen(way);
+            links.awaitOpen(way, 0);
         } catch (IOException e) {
             // One end is gone; the other follows.
         } catch (InterruptedException e) {

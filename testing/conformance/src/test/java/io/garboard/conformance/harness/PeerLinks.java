@@ -27,6 +27,7 @@ public final class PeerLinks implements AutoCloseable {
     private final Map<String, Door> doors = new ConcurrentHashMap<>();
     private final List<PassedConnection> connections = new CopyOnWriteArrayList<>();
     private final Set<Way> stalled = ConcurrentHashMap.newKeySet();
+    private final Set<String> losingLarge = ConcurrentHashMap.newKeySet();
     private final Set<Way> broken = ConcurrentHashMap.newKeySet();
 
     /** Finds out who calls by the processes' open sockets. */
@@ -73,6 +74,11 @@ public final class PeerLinks implements AutoCloseable {
         doors.keySet().stream().filter(other -> !other.equals(member)).forEach(other -> stall(member, other));
     }
 
+    /** A connection to or from this member stands still from its first write that needs a full-sized packet. */
+    public void loseLargePackets(String member) {
+        losingLarge.add(member);
+    }
+
     /** Breaks all connections between the two, and every new one. */
     public void sever(String a, String b) {
         broken.add(new Way(a, b));
@@ -95,6 +101,7 @@ public final class PeerLinks implements AutoCloseable {
 
     public void healAll() {
         stalled.clear();
+        losingLarge.clear();
         broken.clear();
         wake();
     }
@@ -103,9 +110,10 @@ public final class PeerLinks implements AutoCloseable {
         notifyAll();
     }
 
-    /** Waits until bytes may pass. */
-    synchronized void awaitOpen(Way way) throws InterruptedException {
-        while (stalled.contains(way)) {
+    /** Waits until so many bytes may pass. */
+    synchronized void awaitOpen(Way way, int bytes) throws InterruptedException {
+        while (stalled.contains(way)
+                || (bytes > 1_450 && (losingLarge.contains(way.from()) || losingLarge.contains(way.to())))) {
             wait();
         }
     }
