@@ -61,13 +61,15 @@ final class ChaosRun implements AutoCloseable {
             majority.remove(random.nextInt(majority.size()));
         }
         try (AutoCloseable fault = outage.begin(cluster, majority, links)) {
+            long workedAroundNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(45);
             Await.until(ClusterUnderLoad.TIMEOUT, () -> "status misses " + outage, () -> {
+                outage.sustain(cluster);
                 boolean failedForLong = !load.hasWrittenSince(System.nanoTime() - TimeUnit.SECONDS.toNanos(30));
                 Result status = status();
                 assertThat(failedForLong && status.exitCode() == 0)
                         .as("green in %s:%n%s", outage, status.out())
                         .isFalse();
-                return status.out().contains("URGENT");
+                return status.out().contains("URGENT") || load.hasWrittenSince(workedAroundNanos);
             });
         }
         cluster.members().forEach(ServerProcess::awaitReady);

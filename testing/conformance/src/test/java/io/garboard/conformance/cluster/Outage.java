@@ -17,11 +17,17 @@ enum Outage {
     ALL_LOSE_LARGE_PACKETS,
     ALL_DISKS_HUNG;
 
+    /** A new leader drops the large entry, and small writes pass until the next one. */
+    void sustain(ClusterProcesses cluster) {
+        if (this == ALL_LOSE_LARGE_PACKETS) {
+            cluster.members().forEach(Fault::proposeLargeEntry);
+        }
+    }
+
     /** Returns what ends it. */
     AutoCloseable begin(ClusterProcesses cluster, List<ServerProcess> majority, PeerLinks links) throws IOException {
         List<AutoCloseable> endings = new ArrayList<>(List.of(links::healAll));
         boolean hitsAll = this != MAJORITY_KILLED && this != MAJORITY_PAUSED;
-        ServerProcess leader = cluster.leader();
         for (ServerProcess member : hitsAll ? cluster.members() : majority) {
             switch (this) {
                 case MAJORITY_KILLED -> {
@@ -39,9 +45,6 @@ enum Outage {
                 case ALL_LOSE_LARGE_PACKETS -> links.loseLargePackets(member.name());
                 case ALL_DISKS_HUNG -> endings.add(new SlowDisk(member, Duration.ofMinutes(10)));
             }
-        }
-        if (this == ALL_LOSE_LARGE_PACKETS) {
-            Fault.proposeLargeEntry(leader);
         }
         return () -> {
             for (AutoCloseable ending : endings) {
