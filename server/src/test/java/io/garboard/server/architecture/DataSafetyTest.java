@@ -66,7 +66,7 @@ class DataSafetyTest {
 
     @Test
     void theManualExplainsEveryName() throws IOException {
-        String manual = Files.readString(Path.of("../docs/architecture.md"));
+        String manual = Files.readString(Path.of("../docs/adr/0044-one-startup-that-keeps-data.md"));
 
         assertThat(Stream.of(Name.values()).map(Name::text)).allMatch(name -> manual.contains("`" + name));
     }
