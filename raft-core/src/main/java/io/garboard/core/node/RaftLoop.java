@@ -186,7 +186,7 @@ final class RaftLoop {
 
     /**
      * Handles a heartbeat, an acknowledgement or the like on the network's thread, which saves two wake-ups. That thread must not wait
-     * for the disk, so whatever may write or read the WAL is left to the loop's own.
+     * for an fsync, so whatever may write the WAL is left to the loop's own. It may still read entries for a member that lags.
      */
     private long stepWithoutDisk(Message message) {
         long settledIndex = message instanceof Message.AppendResponse response ? response.index() : core.lastIndex();
