@@ -9,6 +9,7 @@ final class UploadMemory {
     private final long maxBytes;
     private final Set<ClientConnection> waiting = new LinkedHashSet<>();
     private long takenBytes;
+    private long admissions;
 
     UploadMemory(long maxBytes) {
         this.maxBytes = maxBytes;
@@ -21,6 +22,7 @@ final class UploadMemory {
             return false;
         }
         takenBytes += bytes;
+        admissions++;
         leave(connection);
         return true;
     }
@@ -35,6 +37,11 @@ final class UploadMemory {
         if (waiting.remove(connection)) {
             wakeNext();
         }
+    }
+
+    /** How many requests have been given memory. */
+    synchronized long admissions() {
+        return admissions;
     }
 
     synchronized boolean keepsOthersWaiting(ClientConnection connection) {

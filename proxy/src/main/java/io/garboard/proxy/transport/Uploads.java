@@ -23,6 +23,7 @@ public final class Uploads {
     private final Map<Upload, Runnable> waiting = new LinkedHashMap<>();
     private long admittedBytes;
     private int arriving;
+    private long admissionsSeen;
 
     Uploads(ClientConnection connection, UploadMemory memory, long connectionBytes) {
         this.connection = connection;
@@ -91,9 +92,14 @@ public final class Uploads {
         return (long) waiting.size() * WINDOW_BYTES;
     }
 
-    /** Whether this client owes the rest of a request, whose memory another client waits for. */
+    /**
+     * Whether this client owes the rest of a request, and others have waited for memory in vain since the last call. While they take
+     * turns with the rest of the memory, a slow client does no harm.
+     */
     boolean keepsOthersWaiting() {
-        return arriving > 0 && memory.keepsOthersWaiting(connection);
+        long before = admissionsSeen;
+        admissionsSeen = memory.admissions();
+        return admissionsSeen == before && arriving > 0 && memory.keepsOthersWaiting(connection);
     }
 
     void advance() {

@@ -111,6 +111,26 @@ final class UploadsTest {
     }
 
     @Test
+    void aSlowClientIsNotBlamedWhileOthersTakeTurns() {
+        ClientConnection slow = connection();
+        assertThat(new Put(slow, MIB).admitted).isTrue();
+        List<Put> burst = new ArrayList<>();
+        List<ClientConnection> busy = List.of(connection(), connection());
+        for (int i = 0; i < 40; i++) {
+            burst.add(new Put(busy.get(i % 2), MIB));
+        }
+
+        for (Put put : burst.subList(0, 20)) {
+            put.end();
+            runLoop();
+            assertThat(slow.uploads.keepsOthersWaiting()).isFalse();
+        }
+        assertThat(slow.uploads.keepsOthersWaiting())
+                .as("once nobody gets a turn")
+                .isTrue();
+    }
+
+    @Test
     void onlyAClientThatOwesBytesKeepsOthersWaiting() {
         ClientConnection slow = connection();
         Put held = new Put(slow, 8 * MIB);
