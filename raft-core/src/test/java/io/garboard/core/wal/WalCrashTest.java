@@ -15,9 +15,11 @@ import io.garboard.core.raft.LogPosition;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Queue;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
@@ -261,10 +263,20 @@ class WalCrashTest {
      */
     @Test
     void afterAnyCrashTheLogIsAPrefixOfTheAppendsThatHoldsEveryForcedOne() throws IOException {
+        runSeeds(false);
+    }
+
+    /** The last segment then grows beyond its zeros, so that a crash may also take the file's new length. */
+    @Test
+    void theSameHoldsWhileTheNextSegmentIsLate() {
+        runSeeds(true);
+    }
+
+    private static void runSeeds(boolean preparesLate) {
         Long only = Long.getLong("seed");
         for (long seed = only == null ? 1 : only; seed <= (only == null ? SEEDS : only); seed++) {
             try {
-                new Run(seed).run();
+                new Run(seed, preparesLate).run();
             } catch (RuntimeException | IOException | AssertionError e) {
                 throw new AssertionError(
                         "seed " + seed + ": mvn -pl raft-core test -Dtest=WalCrashTest -Dseed=" + seed, e);
@@ -303,7 +315,8 @@ class WalCrashTest {
     private static final class Run {
 
         private final SplittableRandom random;
-        private final WalFixture fixture = new WalFixture();
+        private final Queue<Runnable> background = new ArrayDeque<>();
+        private final WalFixture fixture;
         private WriteAheadLog log;
 
         /** What was there after each append since the last force, the first of them durable. */
@@ -312,7 +325,8 @@ class WalCrashTest {
         private Snapshot now = new Snapshot(List.of(), HardState.INITIAL);
         private long dropped;
 
-        Run(long seed) throws IOException {
+        Run(long seed, boolean preparesLate) throws IOException {
+            fixture = new WalFixture(preparesLate ? background::add : Runnable::run);
             random = new SplittableRandom(seed);
             log = fixture.create();
             possible.add(now);
@@ -320,6 +334,9 @@ class WalCrashTest {
 
         void run() throws IOException {
             for (int i = 0; i < 120; i++) {
+                while (!background.isEmpty() && random.nextInt(12) == 0) {
+                    background.remove().run();
+                }
                 int dice = random.nextInt(100);
                 if (dice < 80) {
                     append();
@@ -397,6 +414,7 @@ class WalCrashTest {
 
         /** What is found is durable from here on. */
         private void open() throws IOException {
+            background.clear();
             log = fixture.open();
             Snapshot found = possible.stream().filter(this::isInLog).findFirst().orElse(null);
             assertThat(found)

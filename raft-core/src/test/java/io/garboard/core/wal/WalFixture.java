@@ -1,5 +1,6 @@
 package io.garboard.core.wal;
 
+import io.garboard.core.metrics.DurationObserver;
 import io.garboard.core.raft.Entry;
 import io.garboard.core.raft.EntryType;
 import io.garboard.core.raft.HardState;
@@ -10,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.Executor;
 
 /** A log on a disk that fails, with segments small enough to fill. */
 final class WalFixture {
@@ -19,7 +21,16 @@ final class WalFixture {
     static final WalOptions SMALL = new WalOptions(8192, 4096, 2000, true);
 
     final FaultDisk disk = new FaultDisk();
-    private final WalEnvironment environment = new WalEnvironment(disk, new SplittableRandom(1));
+    private final WalEnvironment environment;
+
+    WalFixture() {
+        this(Runnable::run);
+    }
+
+    /** @param background prepares and deletes segments */
+    WalFixture(Executor background) {
+        environment = new WalEnvironment(disk, background, new SplittableRandom(1), DurationObserver.NONE);
+    }
 
     WriteAheadLog create() throws IOException {
         return create(LogPosition.START, SMALL);
