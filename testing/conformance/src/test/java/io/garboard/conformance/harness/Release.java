@@ -42,8 +42,17 @@ public enum Release {
 
     /** Its source tree, built. */
     public Path root() throws IOException, InterruptedException {
+        return build("");
+    }
+
+    /** The same with at least its API jars. Other tests need the latest release's server anyway. */
+    public Path apiRoot() throws IOException, InterruptedException {
+        return this == latest() ? root() : build("api");
+    }
+
+    private Path build(String what) throws IOException, InterruptedException {
         Process build = new ProcessBuilder(
-                        Binaries.repositoryRoot().resolve(".ci/build-release").toString(), commit)
+                        Binaries.repositoryRoot().resolve(".ci/build-release").toString(), commit, what)
                 .redirectErrorStream(true)
                 .start();
         String output = new String(build.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

@@ -31,7 +31,8 @@ class ReleasedApiTest {
     @ParameterizedTest
     @MethodSource("io.garboard.conformance.harness.Release#lastTwo")
     void nothingIsRemovedOrChanged(Release release) throws Exception {
-        assertThat(incompatibilities(release.root(), Binaries.repositoryRoot())).isEmpty();
+        assertThat(incompatibilities(release.apiRoot(), Binaries.repositoryRoot()))
+                .isEmpty();
     }
 
     @Tag("slow")
@@ -44,7 +45,7 @@ class ReleasedApiTest {
     @Test
     @Tag("slow")
     void aRemovedMethodIsFound() throws Exception {
-        assertThat(incompatibilities(Release.FIRST.root(), Release.SECOND.root()))
+        assertThat(incompatibilities(Release.FIRST.apiRoot(), Release.SECOND.apiRoot()))
                 .contains("firstExecutable");
     }
 
