@@ -262,7 +262,9 @@ class UndeleteTest {
             run(0, tls, "keyring", "rotate-dek");
             Await.until(PATIENCE, proxy::logTail, () -> {
                 direct.insist("compact", Long.toString(put(client, "/other", "1")));
-                return run(0, tls, "keyring", "status").contains("epoch 1: retired");
+                return files.keyring(
+                                Stream.concat(Stream.of("status"), tls.stream()).toArray(String[]::new))
+                        .contains("epoch 1: retired");
             });
 
             assertThat(run(

@@ -8,6 +8,7 @@ import io.garboard.conformance.harness.Await;
 import io.garboard.conformance.harness.ClusterProcesses;
 import io.garboard.conformance.harness.EtcdClient;
 import io.garboard.conformance.harness.Etcdctl;
+import io.garboard.conformance.harness.LoadPace;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
 import io.garboard.etcd.rpc.HashKVRequest;
@@ -161,6 +162,7 @@ class CatchUpTest {
             while (!stopped.get()) {
                 client.kv().put(put);
                 written.incrementAndGet();
+                LoadPace.pause();
             }
         }
 

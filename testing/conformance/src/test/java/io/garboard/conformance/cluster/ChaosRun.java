@@ -56,6 +56,7 @@ final class ChaosRun implements AutoCloseable {
     @SuppressWarnings("try") // the fault lasts while the resource is open
     private void suffer(Outage outage) throws Exception {
         awaitCalm("before " + outage);
+        load.awaitWrites("before " + outage);
         List<ServerProcess> majority = new ArrayList<>(cluster.members());
         while (majority.size() > cluster.members().size() / 2 + 1) {
             majority.remove(random.nextInt(majority.size()));

@@ -3,6 +3,7 @@ package io.garboard.conformance.cluster;
 import com.google.protobuf.ByteString;
 import io.garboard.conformance.cluster.Operation.Kind;
 import io.garboard.conformance.harness.EtcdClient;
+import io.garboard.conformance.harness.LoadPace;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.Compare;
 import io.garboard.etcd.rpc.DeleteRangeRequest;
@@ -71,6 +72,7 @@ final class ClusterClient implements Runnable {
         try {
             while (!stopped) {
                 step("k" + random.nextInt(KEYS));
+                LoadPace.pause();
             }
         } catch (RuntimeException | Error e) {
             unexpected = e;

@@ -19,7 +19,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.Supplier;
 
 /**
- * A cluster of real processes with clients that ask it without a break and a watcher on each member, and what all of them
+ * A cluster of real processes with busy clients and a watcher on each member, and what all of them
  * must be able to tell afterwards. Whatever a test does to the members meanwhile, {@link #finish} judges. Not thread-safe.
  */
 public final class ClusterUnderLoad implements AutoCloseable {

@@ -8,6 +8,7 @@ import io.garboard.conformance.harness.Await;
 import io.garboard.conformance.harness.ClusterProcesses;
 import io.garboard.conformance.harness.EtcdClient;
 import io.garboard.conformance.harness.Insist;
+import io.garboard.conformance.harness.LoadPace;
 import io.garboard.conformance.harness.Prometheus;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
@@ -40,7 +41,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * A disk of the leader is full while clients write to all members: others take over, nobody waits for long, nothing that was
@@ -58,7 +59,7 @@ class FullDiskTest {
     private static final String AMPLE_ROOM = "1g";
 
     @ParameterizedTest
-    @EnumSource(names = {"GARBOARD_LMDB", "GARBOARD_SQLITE"})
+    @MethodSource("io.garboard.conformance.harness.ServerKind#underTest")
     void othersTakeOverFromALeaderWhoseEngineIsFull(ServerKind kind, @TempDir Path probe) throws Exception {
         Scenario fill = (cluster, writers) -> fillTheEngine(cluster, writers, probe);
         onDisksOfTheirOwn(kind, FullDiskTest::engineDisk, probe, fill);
@@ -105,7 +106,7 @@ class FullDiskTest {
         Path filler;
         try (Prometheus prometheus = Prometheus.watching(directory, cluster.members())) {
             filler = fill(engineDisk(sick));
-            Await.until(TIMEOUT, cluster::logTails, () -> sick.log().contains("apply is stalled"));
+            Await.eagerly(TIMEOUT, cluster::logTails, () -> sick.log().contains("apply is stalled"));
             Await.until(TIMEOUT, cluster::logTails, () -> !cluster.leader().equals(sick));
             assertThat(readiness(sick)).isEqualTo(503);
             awaitMore(others(writers, sick), cluster);
@@ -160,7 +161,7 @@ class FullDiskTest {
     private static void awaitMore(List<Writer> writers, ClusterProcesses cluster) {
         for (Writer writer : writers) {
             int before = writer.answered.size();
-            Await.until(TIMEOUT, cluster::logTails, () -> writer.answered.size() > before + PUTS);
+            Await.eagerly(TIMEOUT, cluster::logTails, () -> writer.answered.size() > before + PUTS);
         }
     }
 
@@ -252,6 +253,7 @@ class FullDiskTest {
                     if (!put(client, PREFIX + member.name() + "/" + i)) {
                         LockSupport.parkNanos(RETRY_NANOS);
                     }
+                    LoadPace.pause();
                 }
             }
         }

@@ -21,8 +21,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Failover between real processes: with encryption and authentication, and beside members of the last release. */
 @Tag("conformance")
@@ -69,9 +67,18 @@ class LeadershipMoveTest {
         }
     }
 
-    @ParameterizedTest(name = "{0} of three upgraded")
-    @ValueSource(ints = {1, 2})
-    void aClusterInMidUpgradeLosesNoWrite(int upgraded) throws Exception {
+    @Test
+    void aClusterWithOneUpgradedMemberLosesNoWrite() throws Exception {
+        failOverInMidUpgrade(1);
+    }
+
+    @Test
+    @Tag("slow")
+    void aClusterWithTwoUpgradedMembersLosesNoWrite() throws Exception {
+        failOverInMidUpgrade(2);
+    }
+
+    private static void failOverInMidUpgrade(int upgraded) throws Exception {
         Path jar = Release.latest().serverJar();
         Set<String> old = upgraded == 1 ? Set.of("m2", "m3") : Set.of("m3");
         try (ChaosRun run = new ChaosRun(

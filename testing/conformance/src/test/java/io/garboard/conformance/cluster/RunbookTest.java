@@ -162,16 +162,12 @@ class RunbookTest {
     @Test
     void anEtcdMovesIntoAClusterOfItsOwn() throws Exception {
         try (ServerProcess old = ServerProcess.launch(ServerKind.ETCD);
-                ClusterProcesses cluster = ClusterProcesses.launch(Collections.nCopies(3, DEFAULT_BACKEND))) {
+                ClusterProcesses cluster = ClusterProcesses.prepare(DEFAULT_BACKEND, 3)) {
             Etcdctl etcdctl = new Etcdctl(old.endpoint());
             for (String key : List.of("before", "a", "a")) {
                 etcdctl.insist("put", key, "1");
             }
             etcdctl.insist("compact", "3");
-            for (ServerProcess member : cluster.members()) {
-                member.kill();
-                member.deleteData();
-            }
             String everyone = cluster.members().stream()
                     .map(member -> member.name() + "=" + member.peerUrl())
                     .collect(Collectors.joining(","));

@@ -15,7 +15,7 @@ class CrashTest {
     private static final int DEFAULT_KILLS = 8;
 
     static Stream<ServerKind> kinds() {
-        return ServerKind.onEveryEngine();
+        return ServerKind.underTest();
     }
 
     @ParameterizedTest

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.garboard.conformance.harness.Await;
 import io.garboard.conformance.harness.EtcdClient;
+import io.garboard.conformance.harness.LoadPace;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
 import io.garboard.etcd.mvcc.Event;
@@ -96,6 +97,7 @@ final class SecretLoad implements AutoCloseable {
                 tolerate("put", e);
             }
             TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
+            LoadPace.pause();
         }
     }
 
@@ -117,6 +119,7 @@ final class SecretLoad implements AutoCloseable {
                 tolerate("range", e);
             }
             TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
+            LoadPace.pause();
         }
     }
 
@@ -143,6 +146,7 @@ final class SecretLoad implements AutoCloseable {
                 tolerate("hash", e);
             }
             TimeUnit.MILLISECONDS.sleep(100);
+            LoadPace.pause();
         }
     }
 

@@ -121,6 +121,12 @@ class TlsDifferentialTest {
         return run(command);
     }
 
+    private static String garboard(String... arguments) throws Exception {
+        Etcdctl.Result result = Tool.GARBOARD.spawn(arguments);
+        assertThat(result.exitCode()).as(result.err()).isZero();
+        return result.out();
+    }
+
     private static String flag(String name, String file) {
         return "--" + name + "=" + pki.resolve(file);
     }
@@ -162,7 +168,7 @@ class TlsDifferentialTest {
                         .as("%s on TLS 1.2", kind)
                         .isTrue();
                 if (kind == ServerKind.ETCD) {
-                    assertThat(Tool.GARBOARD.output(as(
+                    assertThat(garboard(as(
                                     name,
                                     "snapshot",
                                     "save",
@@ -220,14 +226,13 @@ class TlsDifferentialTest {
             assertThat(new Etcdctl(socket).run(as("plain", "get", "a")).exitCode())
                     .as(server.logTail())
                     .isZero();
-            assertThat(Tool.GARBOARD.output(as("plain", "snapshot", "save", file, "--endpoints=" + socket)))
+            assertThat(garboard(as("plain", "snapshot", "save", file, "--endpoints=" + socket)))
                     .contains("saved");
             assertThat(Tool.GARBOARD
-                            .run(as("plain", "snapshot", "save", file, "--endpoints=" + wrongName))
+                            .spawn(as("plain", "snapshot", "save", file, "--endpoints=" + wrongName))
                             .err())
                     .contains("not localhost");
-            assertThat(Tool.GARBOARD.output(
-                            "snapshot", "save", file, "--endpoints=" + wrongName, "--insecure-skip-tls-verify"))
+            assertThat(garboard("snapshot", "save", file, "--endpoints=" + wrongName, "--insecure-skip-tls-verify"))
                     .contains("saved");
         }
     }

@@ -18,26 +18,39 @@ public final class Await {
 
     /**
      * Returns once the condition holds; an AssertionError with the description ends the wait at the deadline. It pauses for a
-     * twentieth of the time waited so far, since each poll takes CPU from the server that is awaited.
+     * twentieth of the time waited so far, since each poll takes CPU from the server that is awaited. So would
+     * background clients, which {@link LoadPace} slows down.
      */
     public static void until(Duration timeout, Supplier<String> description, Callable<Boolean> condition) {
-        poll(timeout, PAUSE_NANOS_MAX, description, condition);
+        poll(timeout, true, description, condition);
     }
 
-    /** The same without backoff: for a state that passes quickly, or a condition that also generates the load. */
+    /** The same at full speed: for a state that passes quickly, or a condition that needs or generates the load. */
     public static void eagerly(Duration timeout, Supplier<String> description, Callable<Boolean> condition) {
-        poll(timeout, PAUSE_NANOS_MIN, description, condition);
+        poll(timeout, false, description, condition);
     }
 
     private static void poll(
-            Duration timeout, long pauseNanosMax, Supplier<String> description, Callable<Boolean> condition) {
+            Duration timeout, boolean backsOff, Supplier<String> description, Callable<Boolean> condition) {
         long startNanos = System.nanoTime();
-        while (!holds(condition)) {
-            long waitedNanos = System.nanoTime() - startNanos;
-            if (waitedNanos > timeout.toNanos()) {
-                throw new AssertionError("not within " + timeout + ": " + description.get());
+        long pauseNanosMax = backsOff ? PAUSE_NANOS_MAX : PAUSE_NANOS_MIN;
+        boolean isLong = false;
+        try {
+            while (!holds(condition)) {
+                long waitedNanos = System.nanoTime() - startNanos;
+                if (waitedNanos > timeout.toNanos()) {
+                    throw new AssertionError("not within " + timeout + ": " + description.get());
+                }
+                if (backsOff && !isLong && waitedNanos > LoadPace.LONG_WAIT.toNanos()) {
+                    isLong = true;
+                    LoadPace.longWaitBegan();
+                }
+                LockSupport.parkNanos(Math.max(PAUSE_NANOS_MIN, Math.min(waitedNanos / 20, pauseNanosMax)));
             }
-            LockSupport.parkNanos(Math.max(PAUSE_NANOS_MIN, Math.min(waitedNanos / 20, pauseNanosMax)));
+        } finally {
+            if (isLong) {
+                LoadPace.longWaitEnded();
+            }
         }
     }
 

@@ -62,6 +62,15 @@ public final class ClusterProcesses implements AutoCloseable {
         return launch(links, false, kinds, beforeStart);
     }
 
+    /** Members that have not been started yet: their data directories can be made before. */
+    public static ClusterProcesses prepare(ServerKind kind, int size) throws IOException {
+        ClusterProcesses cluster = new ClusterProcesses(List.of(), false);
+        for (ClusterSeat seat : seats(size, null)) {
+            cluster.members.add(cluster.member(kind, seat));
+        }
+        return cluster;
+    }
+
     private static ClusterProcesses launch(
             @Nullable PeerLinks links,
             boolean httpsBeside,

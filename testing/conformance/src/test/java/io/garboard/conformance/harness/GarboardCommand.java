@@ -10,8 +10,10 @@ import java.util.List;
  */
 public final class GarboardCommand {
 
-    /** Most servers live for seconds, so C2 would cost more than it saves. */
-    private static final String JAR_DEFAULTS = "-XX:+UseSerialGC -XX:TieredStopAtLevel=1";
+    /** Most servers live for seconds, so C2 would cost more than it saves. So would a third of C1's work, its inlining. */
+    private static final String CHEAP_JIT = "-XX:TieredStopAtLevel=1 -XX:C1MaxInlineSize=6 -XX:C1MaxInlineLevel=2";
+
+    private static final String JAR_DEFAULTS = "-XX:+UseSerialGC " + CHEAP_JIT;
 
     /** The heap under a memory limit of 1 GiB, up to which the launcher chooses the serial collector. */
     private static final int SERIAL_HEAP_MIB_MAX = 409;
@@ -27,7 +29,7 @@ public final class GarboardCommand {
         }
         ClassCosts.JVM_STARTS.increment();
         if (!BusyServers.useC2()) {
-            options.add("-XX:TieredStopAtLevel=1");
+            options.add(CHEAP_JIT);
             String archive = System.getProperty("archive");
             if (archive != null) {
                 options.add("-XX:SharedArchiveFile=" + archive);

@@ -31,19 +31,20 @@ public enum Tool {
 
     /** Runs it, whatever comes of it. Garboard's commands run in this JVM, unless {@code -Dspawn=true} is set. */
     public Result run(String... arguments) throws IOException, InterruptedException {
-        // Undelete may ask on the standard input, which is Surefire's here. TLS changes settings of the whole JVM.
-        // The version is the package's.
-        boolean needsProcess = Stream.of(arguments)
-                .anyMatch(each -> each.equals("undelete")
-                        || each.equals("--version")
-                        || each.contains("https:")
-                        || each.startsWith("--cacert"));
+        // Undelete may ask on the standard input, which is Surefire's here. The version is the package's.
+        boolean needsProcess =
+                Stream.of(arguments).anyMatch(each -> each.equals("undelete") || each.equals("--version"));
         if (this == GARBOARD && !needsProcess && !Boolean.getBoolean("spawn")) {
             return InProcessCommands.run(List.of(arguments), TIMEOUT_SECONDS);
         }
-        // As the launcher runs commands in a small container. C2 would double the CPU of these short ones.
-        List<String> command = new ArrayList<>(
-                this == ETCDUTL ? command() : GarboardCommand.withOptions(List.of("-XX:TieredStopAtLevel=1")));
+        return spawn(arguments);
+    }
+
+    /** In a process of its own: for tests of the TLS settings, which a JVM reads only before its first handshake. */
+    public Result spawn(String... arguments) throws IOException, InterruptedException {
+        // As the launcher runs commands in a small container. Compiling would take half the CPU of these short ones.
+        List<String> options = List.of("-XX:TieredStopAtLevel=1", "-XX:CompileThresholdScaling=5");
+        List<String> command = new ArrayList<>(this == ETCDUTL ? command() : GarboardCommand.withOptions(options));
         command.addAll(List.of(arguments));
         Path out = Files.createTempFile("tool-", ".out");
         Path err = Files.createTempFile("tool-", ".err");

@@ -118,8 +118,15 @@ public final class KeyServiceTask {
                     cluster::logTails,
                     () -> new ServerMetrics(member).value("garboard_encryption_open_epochs") > 0);
         }
+        String done = "previous key services: no longer needed for the keyring";
+        // The printed command starts a JVM, so it is not what polls.
+        String[] status = ("keyring status " + variables(cluster).get("ADMIN")).split(" ", -1);
+        Await.until(
+                PATIENCE,
+                cluster::logTails,
+                () -> Tool.GARBOARD.run(status).out().contains(done));
         Await.until(PATIENCE, cluster::logTails, () -> task().run(variables(cluster), Map.of())
-                .contains("previous key services: no longer needed for the keyring"));
+                .contains(done));
     }
 
     private void backUp(ClusterProcesses cluster, String service, SecretWriter secrets) throws Exception {

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Lists that exceed all memory of the smallest container, from a member and through a proxy. */
 @Tag("conformance")
@@ -54,7 +54,7 @@ class LargeListTest {
     private Path directory;
 
     @ParameterizedTest
-    @EnumSource(names = {"GARBOARD_LMDB", "GARBOARD_SQLITE"})
+    @MethodSource("io.garboard.conformance.harness.ServerKind#underTest")
     void aMemberSendsThemWhole(ServerKind kind) throws Exception {
         EncryptionFiles encryption = new EncryptionFiles(directory);
         encryption.configure(List.of("/s/1"));
