@@ -25,8 +25,14 @@ final class Writer implements WriteBatch.Visitor {
     /** The share of the largest size that is kept for batches that do not grow the database. */
     private static final int RESERVE_DIVISOR = 16;
 
-    /** SQLite moves committed pages to the database when so many are in the write-ahead file (64 MiB) and nobody reads. */
-    private static final int CHECKPOINT_PAGES = 4_096;
+    /**
+     * SQLite moves committed pages to the database when so many are in the write-ahead file (2 MiB). It fsyncs both files, and the
+     * fsyncs of Raft's WAL queue behind all that they write.
+     */
+    private static final int CHECKPOINT_PAGES = 128;
+
+    /** The write-ahead file grows while views are open, and is cut to this size when it starts anew. */
+    private static final long WAL_KEPT_BYTES = 64 << 20;
 
     /** How long a commit waits, once in a long while, for views to end so that the write-ahead file can start anew. */
     private static final int CHECKPOINT_WAIT_MILLIS = 100;
@@ -50,7 +56,7 @@ final class Writer implements WriteBatch.Visitor {
         this.tables = tables;
         this.maxPages = maxSizeBytes / Database.PAGE_BYTES;
         query("PRAGMA wal_autocheckpoint = " + CHECKPOINT_PAGES);
-        query("PRAGMA journal_size_limit = " + (long) CHECKPOINT_PAGES * Database.PAGE_BYTES);
+        query("PRAGMA journal_size_limit = " + WAL_KEPT_BYTES);
         query("PRAGMA busy_timeout = " + CHECKPOINT_WAIT_MILLIS);
         setLimit(maxPages);
         connection.setAutoCommit(false);

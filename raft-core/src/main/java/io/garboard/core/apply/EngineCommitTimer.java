@@ -6,7 +6,7 @@ import java.util.function.LongSupplier;
 
 /**
  * Lets pending rows go down to the engine once the oldest of them has waited for the commit interval, or when they are too
- * many to wait for that. Not sooner: each commit forces the engine's file, and a force of the log that comes meanwhile
+ * many to wait for that. Only a compaction commits sooner: each commit forces the engine's file, and a force of the log that comes meanwhile
  * queues behind it.
  *
  * <p>Confined to the apply loop.

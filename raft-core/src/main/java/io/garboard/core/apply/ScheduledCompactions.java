@@ -76,6 +76,10 @@ final class ScheduledCompactions {
             return Math.max(intervalNanos, ENGINE_POLL_NANOS);
         }
         boolean more = timedStep();
+        if (more) {
+            // The WAL's fsyncs queue behind a commit, and a commit interval's deletions can dirty 50 MiB.
+            storage.rotateIfIdle();
+        }
         nextStepNanos = nanoClock.getAsLong() + intervalNanos;
         // Rows that are still being looked for in the background may be there after an interval, if there is one.
         return more || (intervalNanos > 0 && store.isCompacting()) ? intervalNanos : Long.MAX_VALUE;

@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import io.garboard.core.command.Command;
 import io.garboard.core.datadir.MemoryEngines;
 import io.garboard.core.peer.PeerNetwork;
+import io.garboard.core.row.Revision;
 import io.garboard.core.storage.BufferLimits;
 import io.garboard.core.wal.FaultDisk;
 import io.garboard.etcd.rpc.CompactionRequest;
@@ -55,6 +56,21 @@ class ScheduledCompactionsTest {
             member.threads.runAll();
         }
         assertThat(member.store.finishedCompactRevision()).isEqualTo(REVISIONS);
+    }
+
+    @Test
+    void anIdleEngineGetsEachStepAtOnce() throws Exception {
+        StateFixture member = compacting(BufferLimits.DEFAULT);
+        long mostBytes = 0;
+        while (member.store.isCompacting()) {
+            member.state.maintain();
+            member.threads.runAll();
+            mostBytes = Math.max(mostBytes, member.storage.pendingBytes());
+            member.threads.advanceTo(member.threads.nanoTime() + INTERVAL_NANOS);
+        }
+
+        long stepBytes = ApplyConfig.DEFAULT.compactionRows() * (long) Revision.key(1, 0).length;
+        assertThat(mostBytes).isLessThan(2 * stepBytes);
     }
 
     @Test
