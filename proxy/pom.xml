@@ -12,6 +12,10 @@
   <name>Garboard :: proxy</name>
   <description>Armeria: client API, TLS, HTTP endpoints, metrics.</description>
 
+  <properties>
+    <test.forks>2</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.garboard</groupId>

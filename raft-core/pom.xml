@@ -66,6 +66,7 @@
   <properties>
     <!-- They take minutes: .ci/run runs them by name. -->
     <excluded.tests>mutations</excluded.tests>
+    <test.forks>2</test.forks>
   </properties>
 
   <build>

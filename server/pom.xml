@@ -13,6 +13,7 @@
   <description>main(): command line, configuration, wiring, distribution; the architecture rules.</description>
 
   <properties>
+    <test.forks>2</test.forks>
     <!-- The launcher sets it to the revision of the source. -->
     <garboard.revision>unknown</garboard.revision>
     <!-- bin/package sets it to the version of the packages. -->

@@ -102,8 +102,6 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <excludedGroups>${conformance.excluded}</excludedGroups>
-          <!-- Most of the time goes into waiting for servers to start, to end and to make up their minds. -->
-          <forkCount>3</forkCount>
           <systemPropertyVariables>
             <!-- Each test client puts its key into a key store in memory, at 10,000 rounds of PBKDF2 by default. -->
             <keystore.pkcs12.keyPbeIterationCount>1</keystore.pkcs12.keyPbeIterationCount>
@@ -118,6 +116,8 @@
       <id>conformance</id>
       <properties>
         <conformance.excluded></conformance.excluded>
+        <!-- Much of the time goes into waiting for servers' timers. -->
+        <test.forks>3</test.forks>
       </properties>
     </profile>
   </profiles>
