@@ -31,8 +31,8 @@ final class Writer implements WriteBatch.Visitor {
      */
     private static final int CHECKPOINT_PAGES = 128;
 
-    /** The write-ahead file grows while views are open, and is cut to this size when it starts anew. */
-    private static final long WAL_KEPT_BYTES = 64 << 20;
+    /** The same on a nearly full disk (64 MiB). A checkpoint that does not fit would take the room that deletions need. */
+    private static final int LATE_CHECKPOINT_PAGES = 4_096;
 
     /** How long a commit waits, once in a long while, for views to end so that the write-ahead file can start anew. */
     private static final int CHECKPOINT_WAIT_MILLIS = 100;
@@ -48,6 +48,7 @@ final class Writer implements WriteBatch.Visitor {
     private final PreparedStatement freePageCount;
     private final long maxPages;
     private long limitPages;
+    private int checkpointPages;
 
     private Writer(Database database, Connection connection, List<TableRows> tables, long maxSizeBytes)
             throws SQLException {
@@ -55,10 +56,10 @@ final class Writer implements WriteBatch.Visitor {
         this.connection = connection;
         this.tables = tables;
         this.maxPages = maxSizeBytes / Database.PAGE_BYTES;
-        query("PRAGMA wal_autocheckpoint = " + CHECKPOINT_PAGES);
-        query("PRAGMA journal_size_limit = " + WAL_KEPT_BYTES);
+        query("PRAGMA journal_size_limit = " + (long) LATE_CHECKPOINT_PAGES * Database.PAGE_BYTES);
         query("PRAGMA busy_timeout = " + CHECKPOINT_WAIT_MILLIS);
         setLimit(maxPages);
+        chooseCheckpoints();
         connection.setAutoCommit(false);
         createTables();
         for (TableRows table : tables) {
@@ -110,6 +111,7 @@ final class Writer implements WriteBatch.Visitor {
     StorageSize commit(WriteBatch batch, StorageSize before) throws StorageException {
         try {
             setLimit(limitFor(batch, before));
+            chooseCheckpoints();
             batch.forEach(this);
             for (int i = 0; i < tables.size(); i++) {
                 revisions.get(i).flush();
@@ -163,6 +165,16 @@ final class Writer implements WriteBatch.Visitor {
         if (limitPages != pages) {
             query("PRAGMA max_page_count = " + pages);
             limitPages = pages;
+        }
+    }
+
+    private void chooseCheckpoints() throws SQLException {
+        boolean hasRoom =
+                database.file().toFile().getUsableSpace() > (long) LATE_CHECKPOINT_PAGES * Database.PAGE_BYTES;
+        int pages = hasRoom ? CHECKPOINT_PAGES : LATE_CHECKPOINT_PAGES;
+        if (checkpointPages != pages) {
+            query("PRAGMA wal_autocheckpoint = " + pages);
+            checkpointPages = pages;
         }
     }
 
