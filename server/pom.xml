@@ -180,4 +180,35 @@
     </plugins>
   </build>
 
+  <profiles>
+    <!-- For bin/package: writes target/bom.json. -->
+    <profile>
+      <id>sbom</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.cyclonedx</groupId>
+            <artifactId>cyclonedx-maven-plugin</artifactId>
+            <version>2.9.3</version>
+            <configuration>
+              <includeTestScope>false</includeTestScope>
+              <includeBomSerialNumber>false</includeBomSerialNumber>
+              <includeLicenseText>true</includeLicenseText>
+              <outputFormat>json</outputFormat>
+              <verbose>false</verbose>
+            </configuration>
+            <executions>
+              <execution>
+                <phase>package</phase>
+                <goals>
+                  <goal>makeBom</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
+
 </project>
