@@ -64,7 +64,7 @@ public final class StorageFiles {
 
     /** Whether a force has failed since the last that was known to work. */
     public static boolean hasFailedForce(Path directory) {
-        return Files.exists(directory.resolve(FORCE_FAILED));
+        return !Files.notExists(directory.resolve(FORCE_FAILED));
     }
 
     public static void forgetFailedForce(Path directory) throws IOException {

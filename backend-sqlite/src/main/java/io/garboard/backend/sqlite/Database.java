@@ -53,7 +53,8 @@ final class Database {
         Database database = new Database(directory);
         try {
             database.deleteLeftovers();
-            if (!Files.exists(database.file)) {
+            // Files.exists is false after an I/O error too, and an empty database would replace this one.
+            if (Files.notExists(database.file)) {
                 database.create();
             }
             HeaderCheck.check(database.file, database.wal());
@@ -103,7 +104,7 @@ final class Database {
     Connection openWriter() throws SQLException, IOException {
         if (StorageFiles.hasFailedForce(directory)) {
             // All that was not forced is in it, or will be moved from it once more.
-            if (Files.exists(wal())) {
+            if (!Files.notExists(wal())) {
                 StorageFiles.writeBack(wal(), Long.MAX_VALUE);
             }
             force();
@@ -168,7 +169,7 @@ final class Database {
      * the database.
      */
     void force() throws IOException {
-        if (!Files.exists(wal())) {
+        if (Files.notExists(wal())) {
             return;
         }
         try (RandomAccessFile wal = new RandomAccessFile(wal().toFile(), "r")) {

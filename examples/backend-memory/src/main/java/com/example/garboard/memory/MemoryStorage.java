@@ -44,7 +44,7 @@ final class MemoryStorage implements StateMachineStorage {
         this.liveBytesMax = liveBytesMax;
         Path path = directory.resolve(JOURNAL);
         try {
-            if (!Files.exists(path)) {
+            if (Files.notExists(path)) {
                 JournalFiles.write(State.EMPTY, directory.resolve(NEXT_JOURNAL)).close();
                 JournalFiles.replace(path, directory.resolve(NEXT_JOURNAL));
                 JournalFiles.forceDirectory(directory);

@@ -57,7 +57,7 @@ final class RocksStorage implements StateMachineStorage {
         Files.createDirectories(
                 files, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
         StorageFiles.force(directory);
-        byte[] sequence = Files.exists(closedAt) ? Files.readAllBytes(closedAt) : new byte[0];
+        byte[] sequence = Files.notExists(closedAt) ? new byte[0] : Files.readAllBytes(closedAt);
         // The database copies the options, and shares ownership of the cache and the filter.
         try (Options options = new Options();
                 LRUCache cache = new LRUCache(cacheBytes);
