@@ -20,9 +20,11 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -46,6 +48,9 @@ final class SecretLoad implements AutoCloseable {
     private final Queue<String> complaints = new ConcurrentLinkedQueue<>();
     private final Map<Long, String> written = new ConcurrentSkipListMap<>();
     private final Map<Long, String> seen = new TreeMap<>();
+    /** The revision and key of each event. Guarded by {@link #seen}. */
+    private final Set<Map.Entry<Long, ByteString>> events = new HashSet<>();
+
     private final long firstRevision;
     private volatile boolean stopped;
     private final Queue<String> doubts = new ConcurrentLinkedQueue<>();
@@ -182,9 +187,10 @@ final class SecretLoad implements AutoCloseable {
 
     private void take(Event event) {
         synchronized (seen) {
-            String before = seen.put(
-                    event.getKv().getModRevision(), event.getKv().getValue().toStringUtf8());
-            if (before != null) {
+            seen.put(event.getKv().getModRevision(), event.getKv().getValue().toStringUtf8());
+            // A proxy re-encrypts several keys in one revision.
+            if (!events.add(
+                    Map.entry(event.getKv().getModRevision(), event.getKv().getKey()))) {
                 complaints.add("an event came twice: " + event.getKv().getModRevision());
             }
         }
