@@ -111,9 +111,8 @@
     <test.tck>-Dtck.seeds=1 -Dtck.kill.rounds=1</test.tck>
     <!-- A test's log goes to target/surefire-reports/NAME-output.txt; .ci/run prints those of failed tests. -->
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
-    <!-- Most of a test's code runs once: the second compiler costs more than it saves, and so does inlining. -->
-    <test.jvm.compiler>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 ${test.jvm.inlining}</test.jvm.compiler>
-    <test.jvm.inlining>-XX:C1MaxInlineSize=6 -XX:C1MaxInlineLevel=2</test.jvm.inlining>
+    <!-- Most of a test's code runs once: the second compiler costs more than it saves. -->
+    <test.jvm.compiler>-XX:+UseSerialGC -XX:TieredStopAtLevel=1</test.jvm.compiler>
     <!-- Each fork warms up anew. Only modules that most others wait for have two. -->
     <test.forks>1</test.forks>
   </properties>
@@ -647,7 +646,6 @@
       <properties>
         <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>
         <test.tck></test.tck>
-        <test.jvm.inlining></test.jvm.inlining>
       </properties>
       <build>
         <plugins>

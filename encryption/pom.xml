@@ -13,6 +13,7 @@
   <description>Envelope encryption of a member's values: keyring, cipher, key encryption services.</description>
 
   <properties>
+    <test.forks>2</test.forks>
     <!-- Tests that need SoftHSM run with -Pconformance only. -->
     <conformance.excluded>conformance</conformance.excluded>
   </properties>
