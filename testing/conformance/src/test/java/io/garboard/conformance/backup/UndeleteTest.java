@@ -266,6 +266,7 @@ class UndeleteTest {
                                 Stream.concat(Stream.of("status"), tls.stream()).toArray(String[]::new))
                         .contains("epoch 1: retired");
             });
+            assertThat(run(0, tls, "keyring", "status")).contains("epoch 1: retired");
 
             assertThat(run(
                             1,

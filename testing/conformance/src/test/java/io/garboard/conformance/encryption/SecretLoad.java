@@ -20,11 +20,10 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -48,8 +47,8 @@ final class SecretLoad implements AutoCloseable {
     private final Queue<String> complaints = new ConcurrentLinkedQueue<>();
     private final Map<Long, String> written = new ConcurrentSkipListMap<>();
     private final Map<Long, String> seen = new TreeMap<>();
-    /** The revision and key of each event. Guarded by {@link #seen}. */
-    private final Set<Map.Entry<Long, ByteString>> events = new HashSet<>();
+    /** Each event's value by its revision and key. Guarded by {@link #seen}. */
+    private final Map<Map.Entry<Long, ByteString>, String> events = new HashMap<>();
 
     private final long firstRevision;
     private volatile boolean stopped;
@@ -187,10 +186,12 @@ final class SecretLoad implements AutoCloseable {
 
     private void take(Event event) {
         synchronized (seen) {
-            seen.put(event.getKv().getModRevision(), event.getKv().getValue().toStringUtf8());
-            // A proxy re-encrypts several keys in one revision.
-            if (!events.add(
-                    Map.entry(event.getKv().getModRevision(), event.getKv().getKey()))) {
+            long revision = event.getKv().getModRevision();
+            String value = event.getKv().getValue().toStringUtf8();
+            boolean isNewRevision = seen.put(revision, value) == null;
+            boolean isNewEvent = events.put(Map.entry(revision, event.getKv().getKey()), value) == null;
+            // Only a proxy re-encrypts several keys in one revision.
+            if (!(members.get(0).kind() == ServerKind.PROXY ? isNewEvent : isNewRevision)) {
                 complaints.add("an event came twice: " + event.getKv().getModRevision());
             }
         }
@@ -230,7 +231,7 @@ final class SecretLoad implements AutoCloseable {
             assertThat(seen).containsAllEntriesOf(written);
             if (members.get(0).kind() == ServerKind.PROXY) {
                 // An etcd cannot encrypt a value anew without a new revision.
-                assertThat(written.values()).containsAll(seen.values());
+                assertThat(written.values()).containsAll(events.values());
             } else {
                 assertThat(seen.size() - written.size())
                         .as("writes whose answer was lost with the leader")

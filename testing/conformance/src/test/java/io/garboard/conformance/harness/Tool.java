@@ -42,7 +42,7 @@ public enum Tool {
 
     /** In a process of its own: for tests of the TLS settings, which a JVM reads only before its first handshake. */
     public Result spawn(String... arguments) throws IOException, InterruptedException {
-        // As the launcher runs commands in a small container. Compiling would take half the CPU of these short ones.
+        // As the launcher runs commands in a small container. Little of what these short ones compile is used again.
         List<String> options = List.of("-XX:TieredStopAtLevel=1", "-XX:CompileThresholdScaling=5");
         List<String> command = new ArrayList<>(this == ETCDUTL ? command() : GarboardCommand.withOptions(options));
         command.addAll(List.of(arguments));
