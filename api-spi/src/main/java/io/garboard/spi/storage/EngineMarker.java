@@ -48,10 +48,10 @@ public final class EngineMarker {
     /** The engine that {@code directory} belongs to; empty if it is not marked. */
     public static Optional<String> owner(Path directory) throws IOException {
         Path marker = directory.resolve(FILE_NAME);
-        return Files.exists(marker)
-                ? Optional.of(
-                        Files.readString(marker, StandardCharsets.US_ASCII).strip())
-                : Optional.empty();
+        return Files.notExists(marker)
+                ? Optional.empty()
+                : Optional.of(
+                        Files.readString(marker, StandardCharsets.US_ASCII).strip());
     }
 
     private static String belongsToAnother(Path directory, String owner, String asked) {

@@ -71,6 +71,12 @@ final class EngineMarkerTest {
     }
 
     @Test
+    void aMarkerThatCannotBeExaminedIsNotMissing() throws Exception {
+        Files.createSymbolicLink(directory.resolve(EngineMarker.FILE_NAME), Path.of(EngineMarker.FILE_NAME));
+        Assertions.assertThatIOException().isThrownBy(() -> EngineMarker.owner(directory));
+    }
+
+    @Test
     void marksACopyWhateverIsInIt() throws Exception {
         Files.writeString(directory.resolve("data"), "rows");
         EngineMarker.mark(directory, "lmdb");

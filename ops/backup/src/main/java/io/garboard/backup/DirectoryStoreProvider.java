@@ -171,11 +171,12 @@ public final class DirectoryStoreProvider implements BackupStoreProvider {
         @Override
         public void commit() throws IOException {
             out.close();
-            if (Files.exists(target)) {
-                // It says the same, and is not to be touched.
-                return;
+            try {
+                // A file of this name says the same, and is not to be touched.
+                Files.readAttributes(target, BasicFileAttributes.class);
+            } catch (NoSuchFileException e) {
+                DurableFiles.replace(part, target);
             }
-            DurableFiles.replace(part, target);
         }
 
         @Override

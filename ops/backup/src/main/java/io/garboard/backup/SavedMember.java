@@ -56,9 +56,9 @@ public record SavedMember(BackupService service, long clusterId, Path newHistory
 
     /** No backup from before this time is of this state. To the second, as times in names are. */
     Instant created() throws IOException {
-        return Files.exists(newHistory)
-                ? Files.getLastModifiedTime(newHistory).toInstant().truncatedTo(ChronoUnit.SECONDS)
-                : Instant.MIN;
+        return Files.notExists(newHistory)
+                ? Instant.MIN
+                : Files.getLastModifiedTime(newHistory).toInstant().truncatedTo(ChronoUnit.SECONDS);
     }
 
     private static <T> T await(Consumer<ResponseCallback<T>> request) throws IOException, InterruptedException {

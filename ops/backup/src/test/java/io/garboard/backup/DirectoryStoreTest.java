@@ -90,6 +90,16 @@ class DirectoryStoreTest extends BackupStoreTck {
         Files.delete(loop);
     }
 
+    @Test
+    void aFileThatCannotBeExaminedIsNotReplaced() throws IOException {
+        Path loop = Files.createSymbolicLink(directory.resolve("loop"), Path.of("loop"));
+        try (NewFile file = store.create("loop")) {
+            assertThatThrownBy(file::commit).isInstanceOf(IOException.class).hasMessageContaining("loop");
+        }
+        assertThat(loop).isSymbolicLink();
+        Files.delete(loop);
+    }
+
     private List<File> files() {
         File[] files = directory.toFile().listFiles();
         return files == null ? List.of() : List.of(files);

@@ -112,6 +112,6 @@ public final class SelfSigned {
 
     /** Under an older release, a power failure can leave the file empty. */
     private static boolean isMissing(Path file) throws IOException {
-        return !Files.exists(file) || Files.size(file) == 0;
+        return Files.notExists(file) || Files.size(file) == 0;
     }
 }

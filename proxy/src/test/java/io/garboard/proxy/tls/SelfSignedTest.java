@@ -1,6 +1,7 @@
 package io.garboard.proxy.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -28,5 +29,18 @@ class SelfSignedTest {
         assertThat(Files.readString(files.keyFile()))
                 .contains("END PRIVATE KEY")
                 .isNotEqualTo(key);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"cert.pem", "key.pem"})
+    void aFileThatCannotBeExaminedKeepsThePair(String name, @TempDir Path directory) throws IOException {
+        SelfSigned.findOrCreate(directory, List.of(), 1, Instant.EPOCH);
+        Files.delete(directory.resolve(name));
+        Path loop = Files.createSymbolicLink(directory.resolve(name), Path.of(name));
+
+        assertThatIOException().isThrownBy(() -> SelfSigned.findOrCreate(directory, List.of(), 1, Instant.EPOCH));
+
+        assertThat(loop).isSymbolicLink();
+        assertThat(directory.toFile().list()).containsExactlyInAnyOrder("cert.pem", "key.pem");
     }
 }

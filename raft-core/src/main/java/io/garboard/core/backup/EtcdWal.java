@@ -76,7 +76,7 @@ final class EtcdWal {
 
     /** Oldest first, as etcd names them. */
     static List<Path> files(Path directory, String suffix) throws IOException {
-        if (!Files.isDirectory(directory)) {
+        if (Files.notExists(directory)) {
             return List.of();
         }
         try (Stream<Path> files = Files.list(directory)) {

@@ -10,7 +10,6 @@ import io.garboard.server.flags.RemovedFlags.Successor;
 import io.garboard.server.flags.ServerFlags;
 import io.garboard.server.flags.Suggestions;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
@@ -96,7 +95,7 @@ final class ConfigFile {
         Path before = workingDirectory.resolve((name.isEmpty() ? "default" : name) + ".garboard");
         Path now = workingDirectory.resolve(
                 flags.string("data-dir").isEmpty() ? flags.string("name") + ".garboard" : flags.string("data-dir"));
-        if (Files.exists(before.resolve("member"))
+        if (ConfigLoader.mayHoldData(before)
                 && !before.toAbsolutePath()
                         .normalize()
                         .equals(now.toAbsolutePath().normalize())) {

@@ -212,10 +212,15 @@ public final class ConfigLoader {
     static Path defaultDataDir(Path workingDirectory, String name) throws ConfigException {
         Path own = workingDirectory.resolve(name + ".garboard");
         Path etcd = workingDirectory.resolve(name + ".etcd");
-        if (Files.exists(etcd.resolve("member")) && !Files.exists(own.resolve("member"))) {
+        if (mayHoldData(etcd) && !Files.exists(own.resolve("member"))) {
             throw new ConfigException("etcd's default data directory is here: give --data-dir " + etcd
                     + " to use its data, or --data-dir " + own + " to start empty");
         }
         return own;
+    }
+
+    /** Also true for a directory that cannot be entered, such as another user's. */
+    static boolean mayHoldData(Path dataDir) {
+        return Files.isDirectory(dataDir) && !Files.notExists(dataDir.resolve("member"));
     }
 }

@@ -56,6 +56,21 @@ class ConfigFileTest {
         }
     }
 
+    /** Another user's data directory cannot be entered. A loop of links gives root an error too. */
+    @Test
+    void aDirectoryThatCannotBeExaminedIsNotPassedOver() throws Exception {
+        for (String name : List.of("n.etcd", "default.garboard")) {
+            Files.createSymbolicLink(
+                    Files.createDirectory(directory.resolve(name)).resolve("member"), Path.of("member"));
+        }
+        assertThatThrownBy(() -> ConfigLoader.defaultDataDir(directory, "n"))
+                .hasMessageContaining("n.etcd to use its data");
+        String yaml = "Name: other";
+        FlagValues flags = ConfigFile.read(Files.writeString(directory.resolve("c.yml"), yaml), new ArrayList<>());
+        assertThatThrownBy(() -> ConfigFile.refuseMovedData(new YamlDocument(yaml, "c.yml"), flags, directory))
+                .hasMessageContaining("default.garboard, which holds data");
+    }
+
     @Test
     void readsEtcdsKeysAndSections() throws Exception {
         ServerConfig config = load("""
