@@ -14,6 +14,8 @@
 
   <properties>
     <test.forks>2</test.forks>
+    <!-- Each step of growth towards ArchUnit's model costs a full collection. -->
+    <test.jvm.heap>-Xms1g -Xmx1g</test.jvm.heap>
     <!-- The launcher sets it to the revision of the source. -->
     <garboard.revision>unknown</garboard.revision>
     <!-- bin/package sets it to the version of the packages. -->

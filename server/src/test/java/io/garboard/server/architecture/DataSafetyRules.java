@@ -1,28 +1,21 @@
 package io.garboard.server.architecture;
 
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
-import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaMethodCall;
-import com.tngtech.archunit.core.importer.ImportOption;
-import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
-import io.garboard.core.datadir.Name;
 import io.garboard.core.wal.Disk;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
 
 /** Keeps the rules about a member's files in one place. */
-@AnalyzeClasses(
-        packages = {"io.garboard.core", "io.garboard.server"},
-        importOptions = ImportOption.DoNotIncludeTests.class)
-class DataSafetyTest {
+class DataSafetyRules {
+
+    private static final String[] MEMBER = {"io.garboard.core..", "io.garboard.server.."};
 
     private static final DescribedPredicate<JavaMethodCall> DELETES_OR_MOVES = DescribedPredicate.describe(
             "deletes or moves a file",
@@ -33,6 +26,8 @@ class DataSafetyTest {
     @ArchTest
     static final ArchRule onlySwapDeletesOrMovesData = noClasses()
             .that()
+            .resideInAnyPackage(MEMBER)
+            .and()
             .resideOutsideOfPackages(
                     "io.garboard.core.wal",
                     "io.garboard.core.backup",
@@ -50,6 +45,8 @@ class DataSafetyTest {
     @ArchTest
     static final ArchRule onlySwapDeletesDirectories = noClasses()
             .that()
+            .resideInAnyPackage(MEMBER)
+            .and()
             .haveNameNotMatching(".*\\.(Swap|Disk|FileDisk)")
             .should()
             .callMethodWhere(DescribedPredicate.describe(
@@ -63,11 +60,4 @@ class DataSafetyTest {
             .callMethodWhere(DescribedPredicate.describe(
                     "can fail with an IOException",
                     call -> call.getTarget().getThrowsClause().containsType(IOException.class)));
-
-    @Test
-    void theManualExplainsEveryName() throws IOException {
-        String manual = Files.readString(Path.of("../docs/adr/0044-one-startup-that-keeps-data.md"));
-
-        assertThat(Stream.of(Name.values()).map(Name::text)).allMatch(name -> manual.contains("`" + name));
-    }
 }

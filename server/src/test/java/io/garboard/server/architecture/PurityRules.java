@@ -5,8 +5,6 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPac
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
-import com.tngtech.archunit.core.importer.ImportOption;
-import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import java.io.File;
@@ -22,8 +20,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadLocalRandom;
 
 /** Consensus and state are functions of their arguments: that is what lets a seed replay a whole cluster. */
-@AnalyzeClasses(packages = "io.garboard.core", importOptions = ImportOption.DoNotIncludeTests.class)
-class PurityTest {
+class PurityRules {
 
     private static final String RAFT = "io.garboard.core.raft..";
     private static final String MVCC = "io.garboard.core.mvcc..";

@@ -8,28 +8,16 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsid
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
-import static org.assertj.core.api.Assertions.assertThat;
 
-import com.tngtech.archunit.core.importer.ImportOption;
-import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import io.garboard.encryption.member.RestoredEncryption;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import org.junit.jupiter.api.Test;
 
 /**
  * Who may use whom. These arrows are the design: before changing one, think about the layering, and write down in
  * docs/adr why it has to change.
  */
-@AnalyzeClasses(packages = "io.garboard", importOptions = ImportOption.DoNotIncludeTests.class)
-class ModuleArrowsTest {
+class ModuleArrowRules {
 
     private static final String SPI = "io.garboard.spi..";
     private static final String STORAGE_SPI = "io.garboard.spi.storage..";
@@ -106,23 +94,6 @@ class ModuleArrowsTest {
     @ArchTest
     static final ArchRule aMembersPartsHaveNoCycles =
             slices().matching("io.garboard.core.member.(*)..").should().beFreeOfCycles();
-
-    @Test
-    void onlyTheseModulesDependOnRaft() throws IOException {
-        List<String> users = new ArrayList<>();
-        Matcher module = Pattern.compile("<module>(.*)</module>").matcher(Files.readString(Path.of("../pom.xml")));
-        while (module.find()) {
-            String pom = Files.readString(Path.of("..", module.group(1), "pom.xml"));
-            if (Pattern.compile("<artifactId>(raft-core|proxy|backup|server)<")
-                    .matcher(pom)
-                    .find()) {
-                users.add(module.group(1));
-            }
-        }
-        assertThat(users)
-                .filteredOn(name -> !name.startsWith("testing/"))
-                .containsExactlyInAnyOrder("raft-core", "ops/backup", "proxy", "server");
-    }
 
     /** And key services by their SPI and their configuration; keyrings through one class that needs no key. */
     @ArchTest

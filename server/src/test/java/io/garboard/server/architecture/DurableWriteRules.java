@@ -4,13 +4,10 @@ import static com.tngtech.archunit.core.domain.JavaCall.Predicates.target;
 import static com.tngtech.archunit.core.domain.properties.HasName.AndFullName.Predicates.fullNameMatching;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
-import com.tngtech.archunit.core.importer.ImportOption;
-import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 
-@AnalyzeClasses(packages = "io.garboard", importOptions = ImportOption.DoNotIncludeTests.class)
-class DurableWritesTest {
+class DurableWriteRules {
 
     /** These fsync what they write: they need the simulated disk, a hard link or a lock file, or cannot see the SPI. */
     private static final String DURABLE = "DurableFiles|FileDisk|LocalKeyFile|DataFiles|SnapshotSave";
