@@ -200,7 +200,7 @@ final class DecryptedValueCacheTest {
 
     @Test
     void memoryIsTakenAsItIsNeededAndNoMoreThanAllowed() throws Exception {
-        for (int mebibytes : new int[] {1, 2, 3, 5, 9}) {
+        for (int mebibytes : Boolean.getBoolean("thorough") ? new int[] {1, 2, 3, 5, 9} : new int[] {1, 3}) {
             DecryptedValueCache some = DecryptedValueCache.ofMebibytes(mebibytes);
             ValueCipher reading = new ValueCipher(new SecureRandom(), null, some);
             byte[] value = new byte[100_000];

@@ -18,9 +18,12 @@ final class TestCertificate {
     private static final char[] PASSWORD = "changeit".toCharArray();
 
     private final KeyStore store;
+    private final KeyManagerFactory keys;
 
-    private TestCertificate(KeyStore store) {
+    private TestCertificate(KeyStore store) throws GeneralSecurityException {
         this.store = store;
+        this.keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+        keys.init(store, PASSWORD);
     }
 
     static TestCertificate make() {
@@ -67,8 +70,6 @@ final class TestCertificate {
     }
 
     SSLContext serverContext() throws GeneralSecurityException {
-        KeyManagerFactory keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-        keys.init(store, PASSWORD);
         SSLContext context = SSLContext.getInstance("TLS");
         context.init(keys.getKeyManagers(), null, null);
         return context;

@@ -18,6 +18,7 @@ import java.util.Base64;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,10 +28,19 @@ class JwtTokensTest {
 
     private static final AuthInfo ANN = new AuthInfo("ann", 7);
 
+    private static KeyPair rsa;
+
     @TempDir
     Path directory;
 
     private long nowMillis = 1_800_000_000_000L;
+
+    @BeforeAll
+    static void generateRsaKey() throws GeneralSecurityException {
+        KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
+        generator.initialize(2048);
+        rsa = generator.generateKeyPair();
+    }
 
     private Path pem(String name, String type, byte[] encoded) throws IOException {
         return Files.writeString(
@@ -49,9 +59,7 @@ class JwtTokensTest {
             return KeyPairGenerator.getInstance("Ed25519").generateKeyPair();
         }
         if (!method.startsWith("ES")) {
-            KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
-            generator.initialize(2048);
-            return generator.generateKeyPair();
+            return rsa;
         }
         KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
         String bits = method.equals("ES512") ? "521" : method.substring(2);

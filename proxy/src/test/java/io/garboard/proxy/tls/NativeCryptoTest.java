@@ -73,9 +73,12 @@ class NativeCryptoTest {
     private static final byte[] MESSAGE = "signed".getBytes(StandardCharsets.UTF_8);
     private static final PSSParameterSpec PSS = pss("SHA-256", "SHA-256", 32);
 
+    private static List<Arguments> signers;
+
     @BeforeAll
-    static void install() {
+    static void install() throws Exception {
         assertThat(NativeCrypto.install()).isNull();
+        signers = generateSigners();
     }
 
     @AfterAll
@@ -98,7 +101,11 @@ class NativeCryptoTest {
         return keys("RSA", new RSAKeyGenParameterSpec(bits, exponent));
     }
 
-    static Stream<Arguments> signers() throws Exception {
+    static Stream<Arguments> signers() {
+        return signers.stream();
+    }
+
+    private static List<Arguments> generateSigners() throws Exception {
         KeyPair usual = rsa(2048, RSAKeyGenParameterSpec.F4);
         RSAPrivateKey full = (RSAPrivateKey) usual.getPrivate();
         PrivateKey withoutCrt = KeyFactory.getInstance("RSA")
@@ -130,7 +137,7 @@ class NativeCryptoTest {
                         curve + ", " + algorithm, keys("EC", new ECGenParameterSpec(curve)), algorithm, null));
             }
         }
-        return all.stream();
+        return all;
     }
 
     @ParameterizedTest(name = "{0}")

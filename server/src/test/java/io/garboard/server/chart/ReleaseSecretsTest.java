@@ -23,6 +23,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class ReleaseSecretsTest implements SecretStore {
 
+    private static final Map<String, Map<String, String>> INSTALLED = new TreeMap<>();
+
     private final Map<String, Map<String, String>> secrets = new TreeMap<>();
     private int createsLeft = Integer.MAX_VALUE;
     private String renewal = "";
@@ -65,6 +67,15 @@ class ReleaseSecretsTest implements SecretStore {
         release.tokenKey("r-apiserver");
     }
 
+    /** The tests share the result of a first run, whose RSA keys are slow to generate. */
+    private void install() throws IOException {
+        secrets.putAll(INSTALLED);
+        if (secrets.isEmpty()) {
+            run();
+            INSTALLED.putAll(secrets);
+        }
+    }
+
     private X509Certificate certificate(String secret, String file) throws Exception {
         return (X509Certificate) CertificateFactory.getInstance("X.509")
                 .generateCertificate(
@@ -97,7 +108,7 @@ class ReleaseSecretsTest implements SecretStore {
 
     @Test
     void aDeletedCertificateIsRenewedAndNothingElseChanges() throws Exception {
-        run();
+        install();
         Map<String, String> old = secrets.remove("r-apiserver");
         Map<String, Map<String, String>> others = Map.copyOf(secrets);
         run();
@@ -111,7 +122,7 @@ class ReleaseSecretsTest implements SecretStore {
     @ParameterizedTest
     @ValueSource(ints = {1, 9, 25, 40})
     void aRenewalActsOnceAndOldAndNewCertificatesTrustEachOther(int years) throws Exception {
-        run();
+        install();
         X509Certificate oldLeaf = certificate("r-apiserver", "tls.crt");
         X509Certificate oldCa = certificate("r-apiserver", "ca.crt");
         Map<String, Map<String, String>> before = Map.copyOf(secrets);
@@ -138,7 +149,7 @@ class ReleaseSecretsTest implements SecretStore {
 
     @Test
     void aNewNameIsAddedAndTheOldNamesAndAddedCasStay() throws Exception {
-        run();
+        install();
         String bundle =
                 secrets.get("r-apiserver").get("ca.crt") + secrets.get("r-peer").get("ca.crt");
         update("r-apiserver", Map.of("ca.crt", bundle));
@@ -154,7 +165,7 @@ class ReleaseSecretsTest implements SecretStore {
     @ParameterizedTest
     @ValueSource(strings = {"r-keys", "r-ca"})
     void whatCannotBeReplacedIsNotMadeAgain(String lost) throws Exception {
-        run();
+        install();
         secrets.remove(lost);
         secrets.remove("r-peer");
         assertThatIOException().isThrownBy(this::run).withMessageContaining(lost + " is missing");
