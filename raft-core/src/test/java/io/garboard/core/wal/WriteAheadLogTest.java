@@ -268,6 +268,8 @@ class WriteAheadLogTest {
         try (WriteAheadLog log =
                 WriteAheadLog.create(environment, wal, WalFixture.IDENTITY, LogPosition.START, options)) {
             for (int i = 1; i <= 300; i++) {
+                // A segment grows until the next is ready.
+                background.submit(() -> {}).get();
                 log.append(List.of(entry(i, 1, 5000)), state(1, i - 1), i % 10 == 0);
             }
             assertThatThrownBy(() -> WriteAheadLog.open(environment, wal, WalFixture.IDENTITY, options))
