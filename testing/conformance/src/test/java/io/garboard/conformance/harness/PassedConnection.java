@@ -1,19 +1,20 @@
 package io.garboard.conformance.harness;
 
 import io.garboard.conformance.harness.PeerLinks.Way;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.Socket;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
+import java.net.SocketTimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /** One connection from a member to another, as it is passed on. */
 final class PassedConnection {
 
     private static final int BUFFER_BYTES = 64 << 10;
+    private static final int LOOKUP_PAUSE_MILLIS = 5;
 
     private final PeerLinks links;
     private final Socket near;
@@ -47,7 +48,8 @@ final class PassedConnection {
 
     private void there() {
         try {
-            String from = awaitCaller();
+            ByteArrayOutputStream early = new ByteArrayOutputStream();
+            String from = awaitCaller(early);
             if (from == null || links.isBroken(new Way(from, callee))) {
                 close();
                 return;
@@ -61,30 +63,44 @@ final class PassedConnection {
                 close();
                 return;
             }
-            thread("links-back", () -> pass(opened, near, new Way(callee, from)));
-            pass(near, opened, new Way(from, callee));
+            thread("links-back", () -> pass(new byte[0], opened, near, new Way(callee, from)));
+            pass(early.toByteArray(), near, opened, new Way(from, callee));
         } catch (IOException e) {
             close();
         }
     }
 
-    /** A process that has just been started may not be known yet. */
-    private @Nullable String awaitCaller() {
+    /**
+     * A process that has just been started may not be known yet. One that has closed its end never will be, and only reading
+     * tells: then the result is null.
+     *
+     * @param early receives what is read meanwhile
+     */
+    private @Nullable String awaitCaller(ByteArrayOutputStream early) throws IOException {
+        near.setSoTimeout(LOOKUP_PAUSE_MILLIS);
         while (!closed) {
             String found = links.callerFrom(near.getPort());
             if (found != null) {
+                near.setSoTimeout(0);
                 return found;
             }
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(5));
+            try {
+                near.getInputStream().transferTo(early);
+                return null;
+            } catch (SocketTimeoutException e) {
+                // Still connected.
+            }
         }
         return null;
     }
 
-    private void pass(Socket from, Socket to, Way way) {
+    private void pass(byte[] early, Socket from, Socket to, Way way) {
         byte[] buffer = new byte[BUFFER_BYTES];
         try {
             InputStream in = from.getInputStream();
             OutputStream out = to.getOutputStream();
+            links.awaitOpen(way, early.length);
+            out.write(early);
             for (int length = in.read(buffer); length >= 0; length = in.read(buffer)) {
                 links.awaitOpen(way, length);
                 out.write(buffer, 0, length);

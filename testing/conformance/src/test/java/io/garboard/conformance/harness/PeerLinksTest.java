@@ -6,18 +6,28 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 /** The proxy between members must do what tests believe it does. */
 class PeerLinksTest {
 
+    private static final Duration PATIENCE = Duration.ofMinutes(1);
+
+    private final AtomicInteger lookups = new AtomicInteger();
     private final Map<Integer, String> callers = new ConcurrentHashMap<>();
-    private final PeerLinks links = new PeerLinks(callers::get);
+    private final PeerLinks links = new PeerLinks(port -> {
+        lookups.incrementAndGet();
+        return callers.get(port);
+    });
     private final ServerSocket memberB = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     private final int doorOfB = links.open("b", memberB.getLocalPort());
 
@@ -100,6 +110,35 @@ class PeerLinksTest {
     }
 
     @Test
+    void bytesWaitUntilTheirCallerIsKnown() throws IOException {
+        try (Socket near = new Socket(InetAddress.getLoopbackAddress(), doorOfB)) {
+            near.getOutputStream().write(1);
+            awaitTwoMoreLookups();
+            callers.put(near.getLocalPort(), "a");
+            try (Pair pair = new Pair(near, memberB.accept())) {
+                assertThat(pair.receive(pair.far())).isEqualTo(1);
+                pair.send(near, 2);
+                assertThat(pair.receive(pair.far())).isEqualTo(2);
+            }
+        }
+    }
+
+    @Test
+    void aCallerThatLeavesBeforeItIsKnownIsForgotten() throws IOException {
+        try (Socket near = new Socket(InetAddress.getLoopbackAddress(), doorOfB)) {
+            near.getOutputStream().write(1);
+            awaitTwoMoreLookups();
+        }
+        Await.until(PATIENCE, () -> "still open after " + lookups + " lookups", () -> links.connections() == 0);
+    }
+
+    private void awaitTwoMoreLookups() {
+        int wanted = lookups.get() + 2;
+        Await.until(PATIENCE, () -> "no lookup", () -> lookups.get() >= wanted);
+    }
+
+    @Test
+    @EnabledOnOs(value = OS.LINUX, disabledReason = "needs /proc")
     void aProcessIsFoundByItsPort() throws IOException {
         SocketOwners owners = new SocketOwners();
         try (Socket near = new Socket(InetAddress.getLoopbackAddress(), doorOfB)) {

@@ -6,7 +6,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -31,16 +33,18 @@ final class SocketOwners {
                 .filter(fields -> fields.length > INODE && portOf(fields[LOCAL_ADDRESS]) == port)
                 .map(fields -> "socket:[" + fields[INODE] + "]")
                 .toList();
-        for (Map.Entry<String, ProcessHandle> entry : processes.entrySet()) {
-            ProcessHandle process = entry.getValue();
-            // A launcher may have started the member.
-            boolean holds = Stream.concat(Stream.of(process), process.descendants())
-                    .anyMatch(candidate -> holdsAny(candidate, sockets));
-            if (holds) {
-                return entry.getKey();
-            }
-        }
-        return null;
+        Predicate<ProcessHandle> holds = process -> holdsAny(process, sockets);
+        // A launcher may have started the member. That comes last, since it takes reading about every process.
+        return memberThat(holds)
+                .or(() -> memberThat(process -> process.descendants().anyMatch(holds)))
+                .orElse(null);
+    }
+
+    private Optional<String> memberThat(Predicate<ProcessHandle> matches) {
+        return processes.entrySet().stream()
+                .filter(entry -> matches.test(entry.getValue()))
+                .map(Map.Entry::getKey)
+                .findFirst();
     }
 
     private static int portOf(String address) {
