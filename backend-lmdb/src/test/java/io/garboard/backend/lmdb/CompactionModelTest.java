@@ -7,7 +7,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A compaction of whatever there is, with whatever is written between its steps. */
 class CompactionModelTest {
 
-    private static final int SEEDS = Integer.getInteger("compaction.seeds", 12);
+    private static final int SEEDS = Integer.getInteger("compaction.seeds", Boolean.getBoolean("thorough") ? 12 : 2);
 
     @TempDir
     @SuppressWarnings("NullAway.Init")

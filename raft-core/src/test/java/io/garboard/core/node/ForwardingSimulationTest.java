@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class ForwardingSimulationTest {
 
-    private static final int SEEDS = Integer.getInteger("seeds", 150);
+    private static final int SEEDS = Integer.getInteger("seeds", Boolean.getBoolean("thorough") ? 150 : 15);
     private static final int STEPS = 3000;
 
     @Test

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class CoreSimulationTest {
 
-    private static final int SEEDS = Integer.getInteger("seeds", 300);
+    private static final int SEEDS = Integer.getInteger("seeds", Boolean.getBoolean("thorough") ? 300 : 30);
     private static final int STEPS = 4000;
 
     @Test

@@ -51,7 +51,7 @@ class BufferedStorageTest {
     /** Puts, deletions, rotations, restarts: gets and scans equal a map's, wherever the rows are by then. */
     @Test
     void reads_equal_a_map() throws Exception {
-        for (long seed = 1; seed <= 20; seed++) {
+        for (long seed = 1; seed <= (Boolean.getBoolean("thorough") ? 20 : 2); seed++) {
             new BufferedStorageTest().readsEqualAMap(new SplittableRandom(seed));
         }
     }

@@ -15,7 +15,7 @@ class IntervalTreeTest {
 
     @Test
     void finds_what_a_walk_over_all_ranges_finds() {
-        Seeds.forEach(getClass(), 300, seed -> {
+        Seeds.forEach(getClass(), Boolean.getBoolean("thorough") ? 300 : 30, seed -> {
             SplittableRandom random = new SplittableRandom(seed);
             IntervalTree<KeyRange> tree = new IntervalTree<>();
             NavigableSet<KeyRange> all = new TreeSet<>();
