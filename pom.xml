@@ -112,7 +112,10 @@
     <!-- A test's log goes to target/surefire-reports/NAME-output.txt; .ci/run prints those of failed tests. -->
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <!-- Most of a test's code runs once: the second compiler costs more than it saves. -->
-    <test.jvm.compiler>-XX:+UseSerialGC -XX:TieredStopAtLevel=1</test.jvm.compiler>
+    <test.jvm.c1>-XX:+UseSerialGC -XX:TieredStopAtLevel=1</test.jvm.c1>
+    <test.jvm.compiler>${test.jvm.c1}</test.jvm.compiler>
+    <!-- For modules whose model tests run for minutes with -Dthorough. -->
+    <test.jvm.models>${test.jvm.c1}</test.jvm.models>
     <!-- Each fork warms up anew. Only modules that most others wait for have two. -->
     <test.forks>1</test.forks>
   </properties>
@@ -646,6 +649,12 @@
       <properties>
         <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>
         <test.tck></test.tck>
+        <!-- C2 for the hottest code, at ten times its thresholds. C1 has no intrinsics for SHA-256 and AES. -->
+        <test.jvm.models>
+          -XX:+UseSerialGC -XX:MaxInlineLevel=6 -XX:FreqInlineSize=100 -XX:InlineSmallCode=1000
+          -XX:Tier4InvocationThreshold=50000 -XX:Tier4MinInvocationThreshold=6000
+          -XX:Tier4CompileThreshold=150000 -XX:Tier4BackEdgeThreshold=400000
+        </test.jvm.models>
       </properties>
       <build>
         <plugins>

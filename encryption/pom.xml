@@ -14,6 +14,7 @@
 
   <properties>
     <test.forks>2</test.forks>
+    <test.jvm.compiler>${test.jvm.models}</test.jvm.compiler>
     <!-- Tests that need SoftHSM run with -Pconformance only. -->
     <conformance.excluded>conformance</conformance.excluded>
   </properties>

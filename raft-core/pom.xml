@@ -67,6 +67,7 @@
     <!-- They take minutes: .ci/run runs them by name. -->
     <excluded.tests>mutations</excluded.tests>
     <test.forks>2</test.forks>
+    <test.jvm.compiler>${test.jvm.models}</test.jvm.compiler>
   </properties>
 
   <build>

@@ -13,6 +13,10 @@
   <name>Garboard :: backup</name>
   <description>Keeps a store of backups up to date, from which any revision can be restored.</description>
 
+  <properties>
+    <test.jvm.compiler>${test.jvm.models}</test.jvm.compiler>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.garboard</groupId>
