@@ -97,7 +97,11 @@ class MonitoringTest {
                     .redirectErrorStream(true)
                     .redirectOutput(output.toFile())
                     .start();
-            assertThat(promtool.waitFor(2, TimeUnit.MINUTES)).isTrue();
+            // Only a hang counts: the rule tests take up to a CPU minute, on cores that clusters share.
+            if (!promtool.waitFor(15, TimeUnit.MINUTES)) {
+                promtool.destroyForcibly();
+                throw new AssertionError("promtool hangs: " + Files.readString(output));
+            }
             assertThat(promtool.exitValue()).as(Files.readString(output)).isZero();
         }
         for (String runbook : find(RUNBOOK, Files.readString(FILES.resolve("alerts.yaml")))) {
