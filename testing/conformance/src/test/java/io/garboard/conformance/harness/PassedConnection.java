@@ -16,6 +16,9 @@ final class PassedConnection {
     private static final int BUFFER_BYTES = 64 << 10;
     private static final int LOOKUP_PAUSE_MILLIS = 5;
 
+    /** Far more than HTTP/2 sends without a response. An unknown caller that exceeds it is disconnected. */
+    private static final int EARLY_BYTES_MAX = 1 << 20;
+
     private final PeerLinks links;
     private final Socket near;
     private final String callee;
@@ -77,6 +80,7 @@ final class PassedConnection {
      * @param early receives what is read meanwhile
      */
     private @Nullable String awaitCaller(ByteArrayOutputStream early) throws IOException {
+        byte[] buffer = new byte[BUFFER_BYTES];
         near.setSoTimeout(LOOKUP_PAUSE_MILLIS);
         while (!closed) {
             String found = links.callerFrom(near.getPort());
@@ -85,8 +89,11 @@ final class PassedConnection {
                 return found;
             }
             try {
-                near.getInputStream().transferTo(early);
-                return null;
+                int length = near.getInputStream().read(buffer);
+                if (length < 0 || early.size() + length > EARLY_BYTES_MAX) {
+                    return null;
+                }
+                early.write(buffer, 0, length);
             } catch (SocketTimeoutException e) {
                 // Still connected.
             }
