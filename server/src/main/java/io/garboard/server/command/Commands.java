@@ -12,8 +12,10 @@ import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import picocli.AutoComplete;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -37,6 +39,11 @@ public final class Commands implements Runnable {
     private final PrintWriter out;
 
     Commands(Map<String, String> environment, PrintStream out, PrintStream err) {
+        this(environment, out, err, "");
+    }
+
+    /** If the first argument names a command, only that one is set up: reading the annotations of all delays each start. */
+    Commands(Map<String, String> environment, PrintStream out, PrintStream err, String first) {
         this.environment = environment;
         this.out = new PrintWriter(out, true, StandardCharsets.UTF_8);
         commands.getCommandSpec()
@@ -45,21 +52,15 @@ public final class Commands implements Runnable {
                         .scopeType(ScopeType.INHERIT)
                         .description("Print this help.")
                         .build());
-        commands.addSubcommand(ServerHelp.spec("garboard server"))
-                .addSubcommand(ServerHelp.spec("garboard proxy"))
-                .addSubcommand(new StatusCommand())
-                .addSubcommand(snapshotCommand())
-                .addSubcommand(new BackupCommand())
-                .addSubcommand(new InspectCommand())
-                .addSubcommand(new HistoryCommand())
-                .addSubcommand(new UndeleteCommand())
-                .addSubcommand(new KeyringCommand())
-                .addSubcommand(new MigrateCommand())
-                .addSubcommand(new SpaceCommand())
-                .addSubcommand(new TopCommand())
-                .addSubcommand(new CreateSecretsCommand(environment));
-        // Behind the others, so that the list begins with what matters most.
-        commands.getCommandSpec().addMethodSubcommands();
+        Map<String, Supplier<Object>> all = subcommands(environment);
+        Supplier<Object> named = all.get(first);
+        if (named != null) {
+            commands.addSubcommand(named.get());
+        } else {
+            all.values().forEach(command -> commands.addSubcommand(command.get()));
+            // Behind the others, so that the list begins with what matters most.
+            commands.getCommandSpec().addMethodSubcommands();
+        }
         // These are handed on to all subcommands that are there by now.
         commands.setOut(this.out)
                 .setErr(new PrintWriter(err, true, StandardCharsets.UTF_8))
@@ -67,6 +68,24 @@ public final class Commands implements Runnable {
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 .setParameterExceptionHandler((e, arguments) -> misused(e))
                 .setExecutionExceptionHandler((e, command, result) -> failed(e, command));
+    }
+
+    private static Map<String, Supplier<Object>> subcommands(Map<String, String> environment) {
+        Map<String, Supplier<Object>> all = new LinkedHashMap<>();
+        all.put("server", () -> ServerHelp.spec("garboard server"));
+        all.put("proxy", () -> ServerHelp.spec("garboard proxy"));
+        all.put("status", StatusCommand::new);
+        all.put("snapshot", Commands::snapshotCommand);
+        all.put("backup", BackupCommand::new);
+        all.put("inspect", InspectCommand::new);
+        all.put("history", HistoryCommand::new);
+        all.put("undelete", UndeleteCommand::new);
+        all.put("keyring", KeyringCommand::new);
+        all.put("migrate", MigrateCommand::new);
+        all.put("space", SpaceCommand::new);
+        all.put("top", TopCommand::new);
+        all.put("create-secrets", () -> new CreateSecretsCommand(environment));
+        return all;
     }
 
     /** Scripts for etcdctl give the connection flags to its offline commands too, which ignore them. */
@@ -91,7 +110,7 @@ public final class Commands implements Runnable {
             given.remove(0);
             given.add("--help");
         }
-        CommandLine root = new Commands(environment, out, err).commands;
+        CommandLine root = new Commands(environment, out, err, given.isEmpty() ? "" : given.get(0)).commands;
         List<String> moved = LeadingFlags.move(root, given);
         // These parse their own flags, and the launcher picks JVM options by the first argument.
         if (!moved.equals(given)
