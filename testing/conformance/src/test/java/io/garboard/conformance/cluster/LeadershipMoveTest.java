@@ -29,6 +29,7 @@ class LeadershipMoveTest {
     /** On a busy machine an election timeout can come first, and is then the logged reason. */
     private static final int ROUNDS_MAX = 5;
 
+    private static final String CHEAP_LOGIN = "--bcrypt-cost=4";
     private static final String ROOT = "--user=root:password";
     private static final Pattern OWN_ID_AS_LEADER = Pattern.compile("\"member_id\":(\\d+),.*\"leader\":\\1,");
 
@@ -37,7 +38,7 @@ class LeadershipMoveTest {
 
     @Test
     void aKilledLeaderIsNoticedByItsConnection() throws Exception {
-        try (ClusterProcesses cluster = ClusterProcesses.launch(Clusters.mixed(3), encryption())) {
+        try (ClusterProcesses cluster = ClusterProcesses.launch(Clusters.mixed(3), encryption(), CHEAP_LOGIN)) {
             enableAuth(cluster);
             for (int round = 0; round < ROUNDS_MAX && !hasMoved(cluster, "leader_exited"); round++) {
                 ServerProcess leader = leader(cluster);
@@ -52,7 +53,8 @@ class LeadershipMoveTest {
     @Test
     void aFollowerThatIsCutFromTheLeaderWritesAgain() throws Exception {
         try (PeerLinks links = new PeerLinks();
-                ClusterProcesses cluster = ClusterProcesses.launch(links, Clusters.mixed(3), encryption())) {
+                ClusterProcesses cluster =
+                        ClusterProcesses.launch(links, Clusters.mixed(3), encryption(), CHEAP_LOGIN)) {
             enableAuth(cluster);
             // At least once: a member that connects late at startup can cause the same move.
             int round = 0;
@@ -67,7 +69,9 @@ class LeadershipMoveTest {
         }
     }
 
+    /** In the gate, {@link ChaosTest} has these faults, and {@code UpgradeTest} mixed releases. */
     @Test
+    @Tag("slow")
     void aClusterWithOneUpgradedMemberLosesNoWrite() throws Exception {
         failOverInMidUpgrade(1);
     }
@@ -107,7 +111,7 @@ class LeadershipMoveTest {
     /** {@link ClusterProcesses#leader} sends no credentials. */
     private static ServerProcess leader(ClusterProcesses cluster) {
         List<ServerProcess> leaders = new ArrayList<>();
-        Await.eagerly(Duration.ofMinutes(3), cluster::logTails, () -> {
+        Await.until(Duration.ofMinutes(3), cluster::logTails, () -> {
             cluster.running().stream().filter(LeadershipMoveTest::leads).forEach(leaders::add);
             return !leaders.isEmpty();
         });

@@ -24,7 +24,7 @@ class DifferentialTest {
     private static final int DEFAULT_OPERATIONS = 4_000;
 
     static Stream<Arguments> runs() {
-        List<ServerKind> kinds = ServerKind.onEveryEngine().toList();
+        List<ServerKind> kinds = ServerKind.underTest().toList();
         Long seed = Long.getLong("seed");
         if (seed != null) {
             return kinds.stream().map(kind -> Arguments.of(seed, kind));

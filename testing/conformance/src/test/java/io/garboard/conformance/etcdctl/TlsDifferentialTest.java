@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.FieldSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -46,6 +47,10 @@ class TlsDifferentialTest {
             "cfssl",
             "kubeadm-RSA-2048",
             "kubeadm-ECDSA-P256");
+
+    /** The same key types as others, from another tool or in another file format. The gate presents them as clients only. */
+    private static final List<String> REPEATS = List.of("rsa", "one-file-crlf", "cfssl", "kubeadm-ECDSA-P256");
+
     private static final List<String> CLIENTS = List.of(
             "encipher-only",
             "critical-usages",
@@ -152,8 +157,15 @@ class TlsDifferentialTest {
                         .toArray(String[]::new));
     }
 
-    static List<String> servers() {
-        return SERVERS;
+    static Stream<String> servers() {
+        return SERVERS.stream().filter(name -> !REPEATS.contains(name));
+    }
+
+    @Tag("slow")
+    @ParameterizedTest
+    @FieldSource("REPEATS")
+    void bothAlsoServeWith(String name) throws Exception {
+        bothServeWith(name);
     }
 
     @ParameterizedTest

@@ -39,6 +39,7 @@ class KubernetesTest {
     }
 
     @Test
+    @Tag("slow")
     void carriesAControlPlaneWithValuesEncrypted(@TempDir Path directory) throws Exception {
         EncryptionFiles files = new EncryptionFiles(directory);
         files.configure(List.of("/registry/"));

@@ -51,6 +51,17 @@ class TenantsTest {
 
     @Test
     void onlyTheRunawayIsRefusedAndDeletingItsNamespaceIsEnough() throws Exception {
+        run(false);
+    }
+
+    /** In the gate, {@link RunawayControllerTest} runs into the quota, and {@code MemoryLimitTest} into the memory limit. */
+    @Test
+    @Tag("slow")
+    void theSameHoldsForTheQuotaAndTheMemoryLimit() throws Exception {
+        run(true);
+    }
+
+    private void run(boolean everyBudget) throws Exception {
         assumeThat(ControlPlane.isInstalled()).as("a control plane on the PATH").isTrue();
         Certificates certificates = new Certificates(directory);
         certificates.sign("server");
@@ -76,10 +87,12 @@ class TenantsTest {
             prometheus = watching;
 
             runAway("prefix quota", "/tenant-b", b, a, "configmaps", this::largeConfigMap);
-            awaitCompaction();
-            runAway("quota", "/tenant-a", a, b, "pods", this::largePod);
-            fillMostOfTheHeap();
-            runAway("memory limit", "/tenant-a", a, b, "configmaps", this::smallConfigMap);
+            if (everyBudget) {
+                awaitCompaction();
+                runAway("quota", "/tenant-a", a, b, "pods", this::largePod);
+                fillMostOfTheHeap();
+                runAway("memory limit", "/tenant-a", a, b, "configmaps", this::smallConfigMap);
+            }
 
             server.stop();
             assertThat(Secrets.filesWithNeedle(server.dataDirectory())).isEmpty();
