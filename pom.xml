@@ -534,6 +534,10 @@
             <argLine>${test.jvm.heap} ${test.jvm.compiler} ${test.jvm.flags} ${test.tck}</argLine>
             <forkCount>${test.forks}</forkCount>
             <trimStackTrace>false</trimStackTrace>
+            <systemPropertyVariables>
+              <!-- Each test client puts its key into a key store in memory, at 10,000 rounds of PBKDF2 by default. -->
+              <keystore.pkcs12.keyPbeIterationCount>1</keystore.pkcs12.keyPbeIterationCount>
+            </systemPropertyVariables>
           </configuration>
         </plugin>
         <plugin>

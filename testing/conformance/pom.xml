@@ -102,10 +102,6 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <excludedGroups>${conformance.excluded}</excludedGroups>
-          <systemPropertyVariables>
-            <!-- Each test client puts its key into a key store in memory, at 10,000 rounds of PBKDF2 by default. -->
-            <keystore.pkcs12.keyPbeIterationCount>1</keystore.pkcs12.keyPbeIterationCount>
-          </systemPropertyVariables>
         </configuration>
       </plugin>
     </plugins>

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +29,9 @@ import org.jspecify.annotations.Nullable;
  * Confined to one thread.
  */
 final class ClusterClient implements Runnable {
+
+    /** Without a pause, clients would spend an outage on opening connections. */
+    static final long RECONNECT_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private static final int KEYS = 12;
     private static final long CALL_TIMEOUT_SECONDS = 15;
@@ -181,6 +185,7 @@ final class ClusterClient implements Runnable {
             }
             disconnect();
             member++;
+            LockSupport.parkNanos(RECONNECT_NANOS);
             return null;
         }
     }

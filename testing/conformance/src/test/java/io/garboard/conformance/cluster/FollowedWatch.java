@@ -21,17 +21,19 @@ final class FollowedWatch implements AutoCloseable {
     private EtcdClient client;
     private boolean ended = true;
     private int streams;
+    private long openedNanos;
 
     FollowedWatch(int port) {
         this.port = port;
         this.client = new EtcdClient(port);
     }
 
-    /** Begins, or goes on where the last stream ended; does nothing while one is open. */
+    /** Begins, or goes on where the last stream ended; does nothing while one is open, or was opened a moment ago. */
     synchronized void follow() {
-        if (!ended) {
+        if (!ended || (streams > 0 && System.nanoTime() - openedNanos < ClusterClient.RECONNECT_NANOS)) {
             return;
         }
+        openedNanos = System.nanoTime();
         ended = false;
         client.close();
         client = new EtcdClient(port);

@@ -3,6 +3,7 @@ package io.garboard.conformance.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.garboard.conformance.harness.Binaries;
+import io.garboard.conformance.harness.Etcdctl;
 import io.garboard.conformance.harness.Insist;
 import io.garboard.conformance.harness.Tool;
 import java.io.IOException;
@@ -74,6 +75,7 @@ public final class Runbook {
         long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
         Result result = attempt(variables, examples);
         while (result.exitCode() != 0 && Insist.isPassing(result.out()) && System.nanoTime() < deadlineNanos) {
+            Thread.sleep(Etcdctl.RETRY_MILLIS);
             result = attempt(variables, examples);
         }
         assertThat(result.exitCode()).as("%s", result).isZero();

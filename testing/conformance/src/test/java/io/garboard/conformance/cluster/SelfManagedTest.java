@@ -24,6 +24,7 @@ class SelfManagedTest extends SelfManagedMembers {
 
     @Test
     void aClusterReplacesItsMembersAndRestoresItself() throws Exception {
+        flags.add("--bcrypt-cost=4");
         usePeerTls();
         EncryptionFiles encryption = new EncryptionFiles(directory);
         encryption.configure(List.of(SECRET));

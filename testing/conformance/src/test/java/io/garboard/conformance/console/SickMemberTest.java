@@ -44,7 +44,7 @@ final class SickMemberTest {
         List<ServerKind> kinds = Collections.nCopies(3, ServerKind.GARBOARD_LMDB);
         try (PeerLinks links = new PeerLinks();
                 ClusterProcesses cluster = ClusterProcesses.launch(links, kinds, this::addConsole);
-                Prometheus prometheus = Prometheus.watching(directory, cluster.members())) {
+                Prometheus prometheus = new Prometheus(directory, Map.of("garboard", cluster.members()))) {
             ServerProcess first = cluster.leader();
             List<ServerProcess> others = cluster.members().stream()
                     .filter(member -> !member.equals(first))

@@ -12,14 +12,14 @@ import java.util.function.Supplier;
  */
 public final class Await {
     private static final long PAUSE_NANOS_MIN = Duration.ofMillis(5).toNanos();
-    private static final long PAUSE_NANOS_MAX = Duration.ofMillis(500).toNanos();
+    private static final long PAUSE_NANOS_MAX = Duration.ofSeconds(1).toNanos();
 
     private Await() {}
 
     /**
      * Returns once the condition holds; an AssertionError with the description ends the wait at the deadline. It pauses for a
-     * twentieth of the time waited so far, since each poll takes CPU from the server that is awaited. So would
-     * background clients, which {@link LoadPace} slows down.
+     * twentieth of the time waited so far, and at least three times as long as the last poll took, since each poll takes CPU
+     * from the server that is awaited. So would background clients, which {@link LoadPace} slows down.
      */
     public static void until(Duration timeout, Supplier<String> description, Callable<Boolean> condition) {
         poll(timeout, true, description, condition);
@@ -36,7 +36,7 @@ public final class Await {
         long pauseNanosMax = backsOff ? PAUSE_NANOS_MAX : PAUSE_NANOS_MIN;
         boolean isLong = false;
         try {
-            while (!holds(condition)) {
+            for (long polledNanos = startNanos; !holds(condition); polledNanos = System.nanoTime()) {
                 long waitedNanos = System.nanoTime() - startNanos;
                 if (waitedNanos > timeout.toNanos()) {
                     throw new AssertionError("not within " + timeout + ": " + description.get());
@@ -45,7 +45,8 @@ public final class Await {
                     isLong = true;
                     LoadPace.longWaitBegan();
                 }
-                LockSupport.parkNanos(Math.max(PAUSE_NANOS_MIN, Math.min(waitedNanos / 20, pauseNanosMax)));
+                long pauseNanos = Math.max(waitedNanos / 20, 3 * (System.nanoTime() - polledNanos));
+                LockSupport.parkNanos(Math.max(PAUSE_NANOS_MIN, Math.min(pauseNanos, pauseNanosMax)));
             }
         } finally {
             if (isLong) {

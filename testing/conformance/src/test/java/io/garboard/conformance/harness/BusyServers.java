@@ -5,8 +5,9 @@ import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * For a test class whose servers work hard, or whose subject is their memory. They get the launcher's compilers. All others run with
- * C1 only, as below 256 MiB, which saves a third of a start's CPU; {@code -Dc2=true} turns that off. A JVM runs one test class at a time.
+ * For a test class whose servers work hard, or whose subject is their memory. They get the launcher's compilers and collector.
+ * All others run with C1 and the serial collector, as below 256 MiB, which saves a third of a start's CPU; {@code -Dc2=true} turns that off.
+ * A JVM runs one test class at a time.
  */
 public final class BusyServers implements BeforeAllCallback, AfterAllCallback {
 

@@ -10,6 +10,9 @@ import java.util.concurrent.TimeUnit;
 
 /** Runs etcdctl against one endpoint. Thread-safe. */
 public final class Etcdctl {
+    /** Between attempts of a command, each of which starts a process. */
+    public static final long RETRY_MILLIS = 300;
+
     private static final long TIMEOUT_SECONDS = 240;
 
     private final String endpoint;
@@ -30,6 +33,7 @@ public final class Etcdctl {
         long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
         Result result = run(arguments);
         while (result.exitCode() != 0 && isPassing(result.err()) && System.nanoTime() < deadlineNanos) {
+            Thread.sleep(RETRY_MILLIS);
             result = run(arguments);
         }
         return result;

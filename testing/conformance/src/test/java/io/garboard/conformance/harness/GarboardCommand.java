@@ -13,6 +13,9 @@ public final class GarboardCommand {
     /** Most servers live for seconds, so C2 would cost more than it saves. So would a third of C1's work, its inlining. */
     private static final String CHEAP_JIT = "-XX:TieredStopAtLevel=1 -XX:C1MaxInlineSize=6 -XX:C1MaxInlineLevel=2";
 
+    /** Netty tests itself with a built-in key in a key store in memory, at 10,000 rounds of PBKDF2 by default. */
+    private static final String CHEAP_SELF_TEST = "-Dkeystore.pkcs12.keyPbeIterationCount=1";
+
     private static final String JAR_DEFAULTS = "-XX:+UseSerialGC " + CHEAP_JIT;
 
     /** The heap under a memory limit of 1 GiB, up to which the launcher chooses the serial collector. */
@@ -30,6 +33,7 @@ public final class GarboardCommand {
         ClassCosts.JVM_STARTS.increment();
         if (!BusyServers.useC2()) {
             options.add(CHEAP_JIT);
+            options.add(CHEAP_SELF_TEST);
             String archive = System.getProperty("archive");
             if (archive != null) {
                 options.add("-XX:SharedArchiveFile=" + archive);
@@ -40,10 +44,10 @@ public final class GarboardCommand {
         return List.of("env", "GARBOARD_JAVA_OPTS=" + String.join(" ", options), launcher);
     }
 
-    /** This build, as it runs in a container that gives it this heap. */
+    /** This build, as it runs in a container that gives it this heap. Only {@link BusyServers} can get G1. */
     static List<String> withLimits(ProcessLimits limits) {
         List<String> options = new ArrayList<>(limits.jvmOptions());
-        if (limits.heapMiB() <= SERIAL_HEAP_MIB_MAX
+        if ((limits.heapMiB() <= SERIAL_HEAP_MIB_MAX || !BusyServers.useC2())
                 && configured("").stream().noneMatch(option -> option.endsWith("GC"))) {
             options.add("-XX:+UseSerialGC");
         }

@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A real Prometheus that asks some servers every second, and has our alerts. Where there is none on the PATH, nothing is
+ * A real Prometheus that scrapes some servers, and has our alerts. Where there is none on the PATH, nothing is
  * started and no alert is waited for, so that a test need not do without the rest. {@link #close} ends it.
  */
 public final class Prometheus implements AutoCloseable {
@@ -40,22 +40,27 @@ public final class Prometheus implements AutoCloseable {
     private final @Nullable Process process;
 
     /**
-     * Starts one, and does not wait: it asks servers from some six seconds on. So it is best started early in a test, and no
-     * alert sees how far a counter had risen before.
+     * Starts one, and does not wait: it scrapes every second, from some six seconds on. So it is best started early in a test,
+     * and no alert sees how far a counter had risen before.
      *
      * @param servers by the name of the job that they belong to
      */
     public Prometheus(Path directory, Map<String, List<ServerProcess>> servers) throws IOException {
+        this(directory, servers, 1);
+    }
+
+    private Prometheus(Path directory, Map<String, List<ServerProcess>> servers, int scrapeSeconds) throws IOException {
         log = directory.resolve("prometheus.log");
-        process = Binaries.isInstalled("prometheus") ? start(directory, servers) : null;
+        process = Binaries.isInstalled("prometheus") ? start(directory, servers, scrapeSeconds) : null;
     }
 
-    /** The same for one job. */
+    /** For one job, and alerts whose cause lasts. It scrapes every four seconds, since a cold JVM spends a tenth of a second on each. */
     public static Prometheus watching(Path directory, List<ServerProcess> servers) throws IOException {
-        return new Prometheus(directory, Map.of("garboard", servers));
+        return new Prometheus(directory, Map.of("garboard", servers), 4);
     }
 
-    private Process start(Path directory, Map<String, List<ServerProcess>> servers) throws IOException {
+    private Process start(Path directory, Map<String, List<ServerProcess>> servers, int scrapeSeconds)
+            throws IOException {
         Files.writeString(directory.resolve("rules.yaml"), impatientAlerts());
         String jobs = servers.entrySet().stream()
                 .map(job -> "  - job_name: " + job.getKey() + "\n    static_configs:\n      - targets: ["
@@ -67,8 +72,8 @@ public final class Prometheus implements AutoCloseable {
                 .collect(Collectors.joining());
         Path config = Files.writeString(
                 directory.resolve("prometheus.yaml"),
-                "global: {scrape_interval: 1s, evaluation_interval: 1s}\nrule_files: [rules.yaml]\nscrape_configs:\n"
-                        + jobs);
+                "global: {scrape_interval: " + scrapeSeconds
+                        + "s, evaluation_interval: 1s}\nrule_files: [rules.yaml]\nscrape_configs:\n" + jobs);
         Process started = new ProcessBuilder(
                         "prometheus",
                         "--config.file=" + config,

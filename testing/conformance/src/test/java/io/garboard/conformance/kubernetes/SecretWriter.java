@@ -1,6 +1,7 @@
 package io.garboard.conformance.kubernetes;
 
 import io.garboard.conformance.encryption.Secrets;
+import io.garboard.conformance.harness.LoadPace;
 import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.util.List;
@@ -36,6 +37,7 @@ final class SecretWriter implements AutoCloseable {
                     send("GET", PATH + "/" + written.peek(), "");
                 }
                 Thread.sleep(200);
+                LoadPace.pause();
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

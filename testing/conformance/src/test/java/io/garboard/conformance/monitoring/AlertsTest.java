@@ -31,6 +31,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.regex.MatchResult;
@@ -94,7 +95,7 @@ class AlertsTest {
                         "--warning-apply-duration=100us");
                 EtcdClient client = cluster.leader().connect();
                 EtcdClient silent = cluster.leader().connect();
-                Prometheus prometheus = Prometheus.watching(directory, cluster.members())) {
+                Prometheus prometheus = new Prometheus(directory, Map.of("garboard", cluster.members()))) {
             put(client, 1, new byte[100]);
             everyMetricIsThere(prometheus);
             prometheus.labelsOf("garboard_backup_proven_timestamp_seconds > 0");
