@@ -17,6 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Values that Kubernetes 1.34 stored, and whatever else may be in a store. Replay with {@code -Dseed=N}. */
 class ObjectTextTest {
 
+    private static final int SEEDS = Boolean.getBoolean("thorough") ? 5_000 : 500;
     private static final int MAX_CHARS = (256 << 10) + 100;
 
     private static byte[] resource(String name) throws IOException {
@@ -137,7 +138,7 @@ class ObjectTextTest {
     void takesAnything() throws IOException {
         Long only = Long.getLong("seed");
         String[] names = {"config-map", "custom-resource", "deployment", "event", "lease", "pod", "service"};
-        for (long seed = only == null ? 0 : only; seed < (only == null ? 5_000 : only + 1); seed++) {
+        for (long seed = only == null ? 0 : only; seed < (only == null ? SEEDS : only + 1); seed++) {
             SplittableRandom random = new SplittableRandom(seed);
             byte[] value = resource(names[random.nextInt(names.length)] + ".value");
             int kept = random.nextInt(4) == 0 ? random.nextInt(value.length) : value.length;
