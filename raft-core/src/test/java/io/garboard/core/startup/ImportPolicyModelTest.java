@@ -28,7 +28,6 @@ import org.junit.jupiter.api.Test;
  */
 class ImportPolicyModelTest {
 
-    private static final int SEEDS = Boolean.getBoolean("thorough") ? 1_000 : 100;
     private static final int STEPS = 400;
 
     private enum Program {
@@ -67,7 +66,7 @@ class ImportPolicyModelTest {
     void aClusterThatServesHasEveryCommittedEntry() {
         Long only = Long.getLong("seed");
         Map<String, Integer> outcomes = new TreeMap<>();
-        for (long seed = only == null ? 1 : only; seed <= (only == null ? SEEDS : only); seed++) {
+        for (long seed = only == null ? 1 : only; seed <= (only == null ? 1_000 : only); seed++) {
             try {
                 outcomes.merge(run(seed), 1, Integer::sum);
             } catch (AssertionError e) {
