@@ -18,7 +18,7 @@ public final class Await {
 
     /**
      * Returns once the condition holds; an AssertionError with the description ends the wait at the deadline. It pauses for a
-     * twentieth of the time waited so far, and at least three times as long as the last poll took, since each poll takes CPU
+     * twentieth of the time waited so far, or three times as long as the last poll took, up to a second: each poll takes CPU
      * from the server that is awaited. So would background clients, which {@link LoadPace} slows down.
      */
     public static void until(Duration timeout, Supplier<String> description, Callable<Boolean> condition) {
