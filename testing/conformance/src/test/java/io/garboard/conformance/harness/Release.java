@@ -14,7 +14,8 @@ public enum Release {
     THIRD("e2e8ca05"),
     FOURTH("8bd89a11"),
     FIFTH("c64d92b7"),
-    SIXTH("4cf03774");
+    SIXTH("4cf03774"),
+    SEVENTH("c9857fa0");
 
     private final String commit;
 
