@@ -12,6 +12,7 @@ import io.garboard.conformance.harness.Await;
 import io.garboard.conformance.harness.Binaries;
 import io.garboard.conformance.harness.Children;
 import io.garboard.conformance.harness.Etcdctl;
+import io.garboard.conformance.harness.Release;
 import io.garboard.conformance.harness.ServerProcess;
 import io.garboard.conformance.harness.Tool;
 import java.io.IOException;
@@ -19,6 +20,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -33,6 +35,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** The examples and the chart, against the API server that {@code bin/local-apiserver} starts. */
 @Tag("conformance")
@@ -144,6 +148,38 @@ class ManifestsTest {
         assertThat(local.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS)).isTrue();
         assertThat(local.exitValue()).isZero();
         assertThat(children).hasSize(2).noneMatch(ProcessHandle::isAlive);
+    }
+
+    /** The schema rejects a value that it does not know. */
+    @ParameterizedTest
+    @EnumSource(
+            mode = EnumSource.Mode.EXCLUDE,
+            names = {"FIRST", "SECOND"})
+    void theValuesOfAReleasedChartAreAccepted(Release release) throws Exception {
+        assumeThat(Binaries.isInstalled("helm")).isTrue();
+        String defaults = "--values=" + releasedFile(release, "deploy/chart/values.yaml");
+        for (String example : git("ls-tree", "--name-only", release.commit(), "examples/kubernetes/values/")
+                .lines()
+                .toList()) {
+            assertThat(render("g", defaults, "--values=" + releasedFile(release, example)))
+                    .as(example)
+                    .contains("garboard:1");
+        }
+    }
+
+    private Path releasedFile(Release release, String path) throws Exception {
+        return Files.writeString(
+                directory.resolve(Path.of(path).getFileName()), git("show", release.commit() + ":" + path));
+    }
+
+    private static String git(String... arguments) throws Exception {
+        ProcessBuilder builder = new ProcessBuilder("git", "-C", ROOT.toString()).redirectErrorStream(true);
+        builder.command().addAll(List.of(arguments));
+        Process git = builder.start();
+        String output = new String(git.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(git.waitFor()).as(output).isZero();
+        assertThat(output).isNotEmpty();
+        return output;
     }
 
     @Test
