@@ -642,16 +642,15 @@
   </build>
 
   <profiles>
-    <!-- The gate's switch. Tests read the same property, and then run all their seeds. -->
+    <!-- Tests read the same property, and then run all their seeds. -->
     <profile>
-      <id>checks</id>
+      <id>thorough</id>
       <activation>
         <property>
           <name>thorough</name>
         </property>
       </activation>
       <properties>
-        <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>
         <test.tck></test.tck>
         <!-- C2 for the hottest code, at ten times its thresholds. C1 has no intrinsics for SHA-256 and AES. -->
         <test.jvm.models>
@@ -659,6 +658,13 @@
           -XX:Tier4InvocationThreshold=50000 -XX:Tier4MinInvocationThreshold=6000
           -XX:Tier4CompileThreshold=150000 -XX:Tier4BackEdgeThreshold=400000
         </test.jvm.models>
+      </properties>
+    </profile>
+    <!-- Formatting, static analysis, and warnings as errors. -->
+    <profile>
+      <id>checks</id>
+      <properties>
+        <maven.compiler.failOnWarning>true</maven.compiler.failOnWarning>
       </properties>
       <build>
         <plugins>

@@ -5,13 +5,18 @@ on:
     branches: [main]
   pull_request:
   workflow_call:
+    inputs:
+      suite:
+        type: string
+        required: true
   schedule:
     - cron: '17 2 * * 0'
   workflow_dispatch:
     inputs:
-      extended:
-        description: Run the extended parts instead of the gate
-        type: boolean
+      suite:
+        description: The suite of .ci/run
+        type: choice
+        options: [full, extended, presubmit]
 
 permissions:
   contents: read
@@ -28,14 +33,14 @@ jobs:
       - id: list
         shell: bash
         env:
-          SUITE: ${{ (github.event_name == 'schedule' || inputs.extended) && 'extended' || '' }}
+          SUITE: ${{ inputs.suite || (github.event_name == 'schedule' && 'full') || 'presubmit' }}
         run: .ci/run --list "$SUITE" | jq -Rnr '"parts=\([inputs])"' >>"$GITHUB_OUTPUT"
 
   part:
     name: ${{ matrix.part }}
     needs: list
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ (github.event_name == 'schedule' || inputs.extended) && 360 || 90 }}
+    timeout-minutes: ${{ inputs.suite == 'extended' && 360 || 60 }}
     strategy:
       fail-fast: false
       matrix:

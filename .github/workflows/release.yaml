@@ -10,6 +10,8 @@ permissions:
 jobs:
   gate:
     uses: ./.github/workflows/ci.yaml
+    with:
+      suite: full
 
   draft:
     needs: gate
