@@ -5,5 +5,6 @@ function attribute(name) {
 }
 /<testsuite / { suite = attribute("name"); cases = 0 }
 /<testcase / { test = attribute("classname") "#" attribute("name"); cases++ }
-/<skipped/ { print test }
+# The part seeds runs those that need -Dthorough.
+/<skipped/ && !/System property \[thorough\] does not exist/ { print test }
 /<\/testsuite>/ && cases == 0 { print suite }
