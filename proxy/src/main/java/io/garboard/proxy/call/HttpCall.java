@@ -1,5 +1,6 @@
 package io.garboard.proxy.call;
 
+import org.jspecify.annotations.Nullable;
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
 import io.garboard.core.error.EtcdError;
@@ -65,8 +66,10 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
     /** Messages that were asked for and have not been handed over. */
     private int wanted;
 
-    /** Whether the request exceeds the stream's window, so that {@link Uploads} accounts for its memory. */
-    private boolean uploading;
+    /** Set if the request is large, so that {@link Uploads} accounts for its memory. */
+    private @Nullable Upload upload;
+
+    private long receivedBytes;
 
     private boolean pieceRequested;
     private boolean delivering;
@@ -170,22 +173,47 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
             return;
         }
         try {
+            receivedBytes += piece.readableBytes();
             reader.add(piece);
-            if (readsOneMessage && !uploading && reader.awaitedBytes() > Uploads.WINDOW_BYTES) {
-                beginUpload(reader.awaitedBytes());
+            if (readsOneMessage && upload == null && reader.awaitedBytes() > Uploads.SMALL_BYTES) {
+                upload = new Upload(reader.awaitedBytes());
+                if (!exchange.slot.awaitUpload(upload.sizeBytes, upload)) {
+                    exchange.end(GrpcErrors.status(EtcdError.TOO_MANY_REQUESTS));
+                }
+            }
+            if (upload != null && !upload.admitted && !closed) {
+                // Each time, since the client's acknowledgement of the settings widens it.
+                stream.window(0);
+                exchange.slot.uploading(receivedBytes, System.nanoTime() - upload.beganNanos);
             }
         } catch (Throwable e) {
             exchange.failed(e);
         }
     }
 
-    private void beginUpload(int sizeBytes) {
-        uploading = true;
-        stream.window(0);
-        // Twice the size, since a window is refilled only when half of it is used.
-        int window = (int) Math.min(Integer.MAX_VALUE, 2L * sizeBytes);
-        if (!exchange.slot.awaitUpload(sizeBytes, () -> stream.window(window))) {
-            exchange.end(GrpcErrors.status(EtcdError.TOO_MANY_REQUESTS));
+    private final class Upload implements Uploads.Sender {
+        private final int sizeBytes;
+        private final long beganNanos = System.nanoTime();
+        private boolean admitted;
+
+        Upload(int sizeBytes) {
+            this.sizeBytes = sizeBytes;
+        }
+
+        @Override
+        public void admitted() {
+            admitted = true;
+            if (reader.awaitedBytes() == 0 || bodyComplete) {
+                eventLoop().execute(HttpCall.this::deliver);
+            } else {
+                // Twice the size, since a window is refilled only when half of it is used.
+                stream.window((int) Math.min(Integer.MAX_VALUE, 2L * sizeBytes));
+            }
+        }
+
+        @Override
+        public void evicted() {
+            exchange.end(EndpointFailover.TRY_ANOTHER);
         }
     }
 
@@ -207,7 +235,7 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
         }
         delivering = true;
         try {
-            while (wanted > 0 && !closed && !halfClosed && (takeNext() || readOn())) {
+            while (wanted > 0 && !closed && !halfClosed && (upload == null || upload.admitted) && (takeNext() || readOn())) {
                 // There may be more in what is here.
             }
         } catch (Throwable e) {
@@ -238,7 +266,7 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
             reader.close();
         }
         int kept = reader.keptBytes();
-        long now = uploading ? 0 : kept;
+        long now = upload == null ? kept : 0;
         if (now < heldBytes) {
             start.connection().release(heldBytes - now);
         } else if (now > heldBytes && !start.connection().hold(now - heldBytes)) {
@@ -281,7 +309,7 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
     /** The rest of a body is dropped if one message was read: its client may not look at the answer before it is sent. */
     private void close() {
         closed = true;
-        if (uploading && !halfClosed) {
+        if (upload != null && !halfClosed) {
             stream.window(Uploads.WINDOW_BYTES);
         }
         if (!readsOneMessage || !reading) {

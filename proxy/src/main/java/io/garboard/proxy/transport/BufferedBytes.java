@@ -1,71 +1,124 @@
 package io.garboard.proxy.transport;
 
+import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * What the process holds of requests that are coming in and of answers that are not sent yet, for all connections together.
- * Where it is too much, only those who have next to nothing waiting are served, until some of it has left. Any thread.
+ * The account of all connections' buffers ({@code --max-buffer-bytes}). Each byte is counted once: as an unsent response, as a
+ * request that waits, or in the reservation of an admitted {@linkplain Uploads upload}. So requests never make a read wait, and
+ * responses never get a write refused. Thread-safe.
  */
 final class BufferedBytes {
 
     private final long max;
-    private final AtomicLong bytes = new AtomicLong();
-
-    /** The part of {@link #bytes} that requests take. */
+    private final AtomicLong responseBytes = new AtomicLong();
     private final AtomicLong requestBytes = new AtomicLong();
+    private final Set<ClientConnection> waitingReaders = ConcurrentHashMap.newKeySet();
 
-    private final Set<ClientConnection> waiting = ConcurrentHashMap.newKeySet();
+    final Reservations uploads;
 
-    final UploadMemory uploads;
+    /** Only for senders that have shown their speed, so that slow ones cannot make them wait. */
+    final Reservations fastUploads;
 
     BufferedBytes(long max) {
         this.max = max;
-        this.uploads = new UploadMemory(max / 2);
+        this.uploads = new Reservations(max / 2);
+        this.fastUploads = new Reservations(max / 4);
     }
 
-    void add(long changeBytes) {
-        long now = bytes.addAndGet(changeBytes);
-        if (changeBytes < 0 && now < max && !waiting.isEmpty()) {
-            waiting.forEach(connection -> {
+    void countResponses(long changeBytes) {
+        long now = responseBytes.addAndGet(changeBytes);
+        if (changeBytes < 0 && now < max && !waitingReaders.isEmpty()) {
+            waitingReaders.forEach(connection -> {
                 // Before it looks: if it finds no room, it waits again.
-                if (waiting.remove(connection)) {
+                if (waitingReaders.remove(connection)) {
                     connection.advanceLater();
                 }
             });
         }
     }
 
-    /** Notes how much of what was {@link #add added} is requests. */
     void countRequests(long changeBytes) {
         requestBytes.addAndGet(changeBytes);
     }
 
-    /** Responses do not count: a read can wait for room, but a request that has begun to arrive can only be refused. */
     boolean isFullOfRequests() {
         return requestBytes.get() >= max;
     }
 
-    boolean isExceeded() {
-        return bytes.get() >= max;
+    boolean isFullOfResponses() {
+        return responseBytes.get() >= max;
     }
 
-    /** Whether there was so much before this large answer that it must not be added, wherever the others came from. */
-    boolean isFullBefore(long answerBytes) {
-        return (bytes.get() - requestBytes.get() - answerBytes) / 2 >= max;
+    /** Whether there was so much before this large response that it must not be added. */
+    boolean isFullBefore(long addedBytes) {
+        return (responseBytes.get() - addedBytes) / 2 >= max;
     }
 
-    /** Has a connection look again, once, when there is room. */
+    /** Advances a connection once, when there is room for responses. */
     void await(ClientConnection connection) {
-        waiting.add(connection);
-        if (!isExceeded() && waiting.remove(connection)) {
+        waitingReaders.add(connection);
+        if (!isFullOfResponses() && waitingReaders.remove(connection)) {
             // It became free before this was known.
             connection.advanceLater();
         }
     }
 
+    /** Without the reservations. */
     long bytes() {
-        return bytes.get();
+        return responseBytes.get() + requestBytes.get();
+    }
+
+    /** Memory for whole requests, which connections get in the order in which they asked. */
+    static final class Reservations {
+        private final long maxBytes;
+        private final Set<ClientConnection> waiting = new LinkedHashSet<>();
+        private long takenBytes;
+        private long admissions;
+
+        private Reservations(long maxBytes) {
+            this.maxBytes = maxBytes;
+        }
+
+        /** If it returns false, the connection keeps its place and is advanced when it should ask again. */
+        synchronized boolean tryTake(ClientConnection connection, long bytes) {
+            waiting.add(connection);
+            if (!waiting.iterator().next().equals(connection) || (takenBytes > 0 && takenBytes + bytes > maxBytes)) {
+                return false;
+            }
+            takenBytes += bytes;
+            admissions++;
+            leave(connection);
+            return true;
+        }
+
+        synchronized void release(long bytes) {
+            takenBytes -= bytes;
+            wakeNext();
+        }
+
+        /** Gives up the connection's place. */
+        synchronized void leave(ClientConnection connection) {
+            if (waiting.remove(connection)) {
+                wakeNext();
+            }
+        }
+
+        /** How many requests have been given memory. */
+        synchronized long admissions() {
+            return admissions;
+        }
+
+        synchronized boolean keepsOthersWaiting(ClientConnection connection) {
+            return waiting.size() > (waiting.contains(connection) ? 1 : 0);
+        }
+
+        private void wakeNext() {
+            if (!waiting.isEmpty()) {
+                waiting.iterator().next().advanceLater();
+            }
+        }
     }
 }

@@ -29,20 +29,24 @@ public final class CallQueue {
         /** What the connection is charged while the request is queued. */
         private int heldBytes;
 
-        /**
-         * For a request that exceeds its stream's window: runs {@code onAdmitted}, perhaps at once, when the rest of it may come.
-         * False if too many wait.
-         */
-        public boolean awaitUpload(int requestBytes, Runnable onAdmitted) {
-            Uploads.Upload begun = connection.uploads.new Upload(requestBytes);
+        /** For a large request, which may be admitted at once. False if too many wait. */
+        public boolean awaitUpload(int requestBytes, Uploads.Sender sender) {
+            Uploads.Upload begun = connection.uploads.new Upload(requestBytes, sender);
             upload = begun;
-            return connection.mayBeginUpload() && begun.enqueue(onAdmitted);
+            return connection.mayBeginUpload() && begun.enqueue();
+        }
+
+        /** So much of a request that is not admitted has come in so long. */
+        public void uploading(long bytes, long nanos) {
+            if (upload != null) {
+                upload.received(bytes, nanos);
+            }
         }
 
         /** The whole request is here. */
         public void uploaded() {
-            if (upload != null && !upload.arrived()) {
-                upload = null;
+            if (upload != null) {
+                upload.arrived();
             }
         }
 

@@ -60,16 +60,15 @@ public final class ClientConnection implements AnswerRoom {
     private volatile long unsentBytes;
     /** A large response must not delay lease renewals on the same connection. Written by the event loop. */
     private volatile long largestResponseBytes;
-    /** The value of {@link #heldBytes} last reported to {@link #all}. */
-    private long reportedBytes;
-
+    // As last reported to all.
+    private long reportedResponseBytes;
     private long reportedRequestBytes;
 
     ClientConnection(Executor eventLoop, BufferedBytes all, long maxBytes) {
         this.eventLoop = eventLoop;
         this.all = all;
         this.maxBytes = maxBytes;
-        this.uploads = new Uploads(this, all.uploads, maxBytes);
+        this.uploads = new Uploads(this, all, maxBytes);
     }
 
     void attach(Channel connected) {
@@ -205,7 +204,7 @@ public final class ClientConnection implements AnswerRoom {
 
     private boolean hasRoom(boolean isLong) {
         long waitingBytes = waitingBytes(isLong);
-        return admits(waitingBytes < maxBytes && (!all.isExceeded() || (!isLong && waitingBytes < LOW_WATER_BYTES)));
+        return admits(waitingBytes < maxBytes && (!all.isFullOfResponses() || (!isLong && waitingBytes < LOW_WATER_BYTES)));
     }
 
     /** The buffered response bytes that count against a long or a short read. */
@@ -217,14 +216,14 @@ public final class ClientConnection implements AnswerRoom {
     public void responseCreated(long sizeBytes) {
         if (sizeBytes >= SMALL_RESPONSE_BYTES) {
             createdBytes.addAndGet(sizeBytes);
-            all.add(sizeBytes);
+            all.countResponses(sizeBytes);
         }
     }
 
     public void responseDequeued(long sizeBytes) {
         if (sizeBytes >= SMALL_RESPONSE_BYTES) {
             createdBytes.addAndGet(-sizeBytes);
-            all.add(-sizeBytes);
+            all.countResponses(-sizeBytes);
             advance();
         }
     }
@@ -275,11 +274,11 @@ public final class ClientConnection implements AnswerRoom {
 
     /** Updates the global total in large steps, because all threads contend for it. */
     void report() {
-        long held = heldBytes();
-        if (isWorthReporting(held, reportedBytes)) {
-            long change = held - reportedBytes;
-            reportedBytes = held;
-            all.add(change);
+        long responses = responseBytes();
+        if (isWorthReporting(responses, reportedResponseBytes)) {
+            long change = responses - reportedResponseBytes;
+            reportedResponseBytes = responses;
+            all.countResponses(change);
         }
         long requests = requestBytes + unreadBytes + uploads.waitingBytes();
         if (isWorthReporting(requests, reportedRequestBytes)) {
@@ -298,7 +297,17 @@ public final class ClientConnection implements AnswerRoom {
     }
 
     long heldBytes() {
-        return requestBytes + unreadBytes + uploads.waitingBytes() + unsentBytes + socketQueueBytes(channel);
+        return requestBytes + unreadBytes + uploads.waitingBytes() + responseBytes();
+    }
+
+    /** What waits for the client to read it. */
+    long responseBytes() {
+        return unsentBytes + socketQueueBytes(channel);
+    }
+
+    /** Whether much memory waits for the rest of requests. Queued ones wait for the member instead. */
+    boolean owesRequests() {
+        return uploads.isAnyArriving() || (calls.isEmpty() && requestBytes + unreadBytes >= LOW_WATER_BYTES);
     }
 
     /** Any thread. */

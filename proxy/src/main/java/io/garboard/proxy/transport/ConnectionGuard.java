@@ -1,5 +1,6 @@
 package io.garboard.proxy.transport;
 
+import io.netty.handler.codec.http2.Http2ConnectionAdapter;
 import io.garboard.proxy.Keepalive;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -56,8 +57,8 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
     /** A connection is in use for so long after each byte. */
     private static final long BUSY_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    /** Whoever moves less in a second, while much of his waits, stands still. */
-    private static final long STALLED_BYTES = 64 << 10;
+    /** For a last frame to reach a client that still reads. */
+    private static final long FAREWELL_MILLIS = 200;
 
     /** Of one event loop: it needs some milliseconds for them. */
     private static final int MANY_TASKS = 16;
@@ -70,6 +71,7 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
     private final ClientConnection client;
     private final Turns turns;
     private final PacedReader reader;
+    private final StallMonitor stalls;
 
     /** Null before the other side has spoken HTTP/2. Written by the event loop. */
     private volatile @Nullable OpenStreams streams;
@@ -77,8 +79,6 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
     private @Nullable SilenceMonitor silence;
     private @Nullable BandwidthPings bandwidthPings;
     private @Nullable Future<?> deadline;
-    private long movedBytes;
-    private boolean stalledBefore;
     private boolean closing;
     private boolean heardBefore;
     private boolean unflushed;
@@ -97,6 +97,7 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
         this.client = new ClientConnection(
                 channel.eventLoop(), connections.buffers(), connections.limits().connectionBytes());
         this.reader = new PacedReader(channel, client, turns);
+        this.stalls = new StallMonitor(channel, client, connections.buffers(), reader, this::close);
     }
 
     /** Guards a new connection, from its first moment on. */
@@ -212,8 +213,18 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
         });
     }
 
+    /** Does not wait for the client, as a close through the HTTP/2 handler would. On the event loop. */
     void close() {
-        var unused = channel.close();
+        ChannelHandlerContext ctx = channel.pipeline().context(this);
+        SslHandler tls = channel.pipeline().get(SslHandler.class);
+        if (tls != null) {
+            tls.setCloseNotifyFlushTimeoutMillis(FAREWELL_MILLIS);
+        }
+        if (ctx == null) {
+            var unused = channel.close();
+        } else {
+            close(ctx, ctx.newPromise());
+        }
     }
 
     /** Tells an HTTP/2 client to start no more calls here. Those that it has started go on. */
@@ -235,22 +246,12 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
         return (open != null && !open.isNone()) || http1Requests > 0 || ClientConnection.socketQueueBytes(channel) > 0;
     }
 
-    /** Called about once a second; {@code exceeded} says that all connections together hold too much. */
-    void check(boolean exceeded) {
+    /** Called about once a second. */
+    void check() {
         channel.eventLoop().execute(() -> {
-            OpenStreams open = streams;
-            client.unread(open == null ? 0 : open.unreadBytes(STALLED_BYTES));
-            boolean stalled = movedBytes < STALLED_BYTES
-                    && ((exceeded && client.heldBytes() >= STALLED_BYTES) || client.uploads.keepsOthersWaiting());
-            if (stalled && stalledBefore) {
-                LOG.warn(
-                        "closing connection to stalled client {}: {} bytes are buffered",
-                        channel.remoteAddress(),
-                        client.heldBytes());
-                close();
+            if (!closing) {
+                stalls.check(System.nanoTime());
             }
-            stalledBefore = stalled;
-            movedBytes = 0;
         });
     }
 
@@ -267,7 +268,7 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
             super.channelRead(ctx, msg);
             return;
         }
-        movedBytes += bytes.readableBytes();
+        stalls.received(bytes.readableBytes());
         if (closing) {
             bytes.release();
             return;
@@ -321,7 +322,7 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
         } else if (msg instanceof ByteBuf bytes && ClientConnection.hasSocketBacklog(channel)) {
             int sizeBytes = bytes.readableBytes();
             super.write(ctx, msg, promise.unvoid().addListener(sent -> {
-                movedBytes += sizeBytes;
+                stalls.sent(sizeBytes);
                 client.bytesSent();
             }));
         } else {
@@ -340,10 +341,11 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
 
     private void fit(ChannelHandlerContext ctx, Http2ConnectionHandler http2) {
         Http2Connection connection = http2.connection();
-        OpenStreams open = new OpenStreams(http2, rules.maxStreams(), connections);
-        connection.addListener(open);
-        streams = open;
         ChannelHandlerContext above = ctx.pipeline().context(http2);
+        OpenStreams open = new OpenStreams(above, http2, rules.maxStreams(), connections);
+        connection.addListener(open);
+        connection.addListener(new CloseAfterError());
+        streams = open;
         bandwidthPings = new BandwidthPings(channel.eventLoop(), () -> {
             if (!closing && channel.isActive()) {
                 var unused = http2.encoder().writePing(above, true, BandwidthPings.PAYLOAD, above.newPromise());
@@ -353,11 +355,12 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
         PingPolicy pings = new PingPolicy(rules.pings());
         var flow = new ForgivingFlowController(connection.remote().flowController(), new Sent(pings));
         connection.remote().flowController(flow);
+        stalls.watch(open, flow);
         Http2FrameListener served =
                 rules.service().serve(http2, channel, http2.decoder().frameListener());
         http2.decoder().frameListener(new FrameWatch(served, http2, pings, open, () -> established = true));
         if (rules.keepalive().intervalMillis() > 0) {
-            silence = new SilenceMonitor(ctx, http2, rules.keepalive(), this::heardNanos);
+            silence = new SilenceMonitor(ctx, http2, rules.keepalive(), this::heardNanos, this::close);
             silence.start();
         }
     }
@@ -392,10 +395,9 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
 
     private void closeInTurns(ChannelHandlerContext ctx, ChannelPromise promise) {
         OpenStreams open = streams;
-        ChannelHandlerContext http2 = ctx.pipeline().context(Http2ConnectionHandler.class);
         boolean ended = true;
         try {
-            ended = open == null || http2 == null || open.endSome(http2);
+            ended = open == null || !channel.isOpen() || open.endSome();
         } catch (Http2Exception e) {
             LOG.debug("remaining streams will close with their connection", e);
         }
@@ -403,6 +405,16 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
             var unused = ctx.close(promise);
         } else {
             turns.addFirst(() -> closeInTurns(ctx, promise));
+        }
+    }
+
+    /** The HTTP/2 handler closes only once its GOAWAY is written, which a client prevents by not reading. */
+    private final class CloseAfterError extends Http2ConnectionAdapter {
+        @Override
+        public void onGoAwaySent(int lastStreamId, long errorCode, ByteBuf debugData) {
+            if (errorCode != Http2Error.NO_ERROR.code()) {
+                var unused = channel.eventLoop().schedule(() -> close(), FAREWELL_MILLIS, TimeUnit.MILLISECONDS);
+            }
         }
     }
 
@@ -422,7 +434,7 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
 
         @Override
         public void left(int sizeBytes) {
-            movedBytes += sizeBytes;
+            stalls.sent(sizeBytes);
             client.unsent(-sizeBytes);
         }
 

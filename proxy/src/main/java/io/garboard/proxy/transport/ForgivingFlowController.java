@@ -1,5 +1,9 @@
 package io.garboard.proxy.transport;
 
+import java.util.function.BiPredicate;
+import java.util.Set;
+import java.util.List;
+import java.util.LinkedHashSet;
 import com.linecorp.armeria.common.stream.ClosedStreamException;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2Exception;
@@ -29,6 +33,9 @@ final class ForgivingFlowController implements Http2RemoteFlowController {
     private final Http2RemoteFlowController delegate;
     private final Outflow sent;
 
+    /** The queued payloads that are worth taking back from a stalled client. */
+    private final Set<Forgiving> large = new LinkedHashSet<>();
+
     ForgivingFlowController(Http2RemoteFlowController delegate, Outflow sent) {
         this.delegate = delegate;
         this.sent = sent;
@@ -37,20 +44,50 @@ final class ForgivingFlowController implements Http2RemoteFlowController {
     @Override
     public void addFlowControlled(Http2Stream stream, FlowControlled payload) {
         sent.queued(payload.size());
-        delegate.addFlowControlled(stream, new Forgiving(payload, sent));
+        Forgiving added = new Forgiving(stream, payload);
+        added.track();
+        delegate.addFlowControlled(stream, added);
     }
 
-    private static final class Forgiving implements FlowControlled {
-        private final FlowControlled payload;
-        private final Outflow sent;
+    /**
+     * Returns the streams with a large payload that pass the test. Its number says for how many calls of this method the stream's own
+     * window has held the payload up.
+     */
+    List<Http2Stream> checkLarge(BiPredicate<Http2Stream, Integer> test) {
+        large.forEach(each -> each.blockedChecks += windowSize(each.stream) <= 0 ? 1 : 0);
+        return large.stream()
+                .filter(each -> test.test(each.stream, each.blockedChecks))
+                .map(each -> each.stream)
+                .distinct()
+                .toList();
+    }
 
-        Forgiving(FlowControlled payload, Outflow sent) {
+    private final class Forgiving implements FlowControlled {
+        private final Http2Stream stream;
+        private final FlowControlled payload;
+        private boolean tracked;
+        private int blockedChecks;
+
+        Forgiving(Http2Stream stream, FlowControlled payload) {
+            this.stream = stream;
             this.payload = payload;
-            this.sent = sent;
+        }
+
+        private void track() {
+            if (!tracked && payload.size() >= StallMonitor.STALLED_BYTES) {
+                tracked = large.add(this);
+            }
+        }
+
+        private void forget() {
+            if (tracked) {
+                tracked = !large.remove(this);
+            }
         }
 
         @Override
         public void error(ChannelHandlerContext ctx, Throwable cause) {
+            forget();
             // The codec looks for its own exception among the causes, and finds that only a stream is concerned.
             sent.left(payload.size());
             boolean streamOnly = cause instanceof Http2Exception e && Http2Exception.isStreamError(e);
@@ -64,6 +101,7 @@ final class ForgivingFlowController implements Http2RemoteFlowController {
 
         @Override
         public void writeComplete() {
+            forget();
             payload.writeComplete();
         }
 
@@ -76,13 +114,19 @@ final class ForgivingFlowController implements Http2RemoteFlowController {
             payload.write(ctx, allowedBytes);
             int written = before - payload.size();
             if (written > 0) {
+                blockedChecks = 0;
                 sent.left(written);
             }
         }
 
         @Override
         public boolean merge(ChannelHandlerContext ctx, FlowControlled next) {
-            return payload.merge(ctx, next instanceof Forgiving other ? other.payload : next);
+            if (!(next instanceof Forgiving other) || !payload.merge(ctx, other.payload)) {
+                return false;
+            }
+            other.forget();
+            track();
+            return true;
         }
     }
 

@@ -190,13 +190,9 @@ public final class OpenConnections {
         return streams.get() >= max && ofOne > max / Math.max(1, open.size());
     }
 
-    /**
-     * To be called about once a second: while all connections together hold too much, those are closed that neither take
-     * nor send anything, so that it is not for good.
-     */
+    /** To be called about once a second, so that stalled clients give back the memory that others need. */
     public void check() {
-        boolean exceeded = buffers.isExceeded();
-        open.forEach(connection -> connection.check(exceeded));
+        open.forEach(ConnectionGuard::check);
         logDrops();
     }
 

@@ -22,6 +22,7 @@ final class OpenStreams extends Http2ConnectionAdapter {
 
     private static final int ENDED_A_TURN = 64;
 
+    private final ChannelHandlerContext ctx;
     private final Http2ConnectionHandler http2;
     private final Http2Connection connection;
     private final int max;
@@ -31,7 +32,9 @@ final class OpenStreams extends Http2ConnectionAdapter {
 
     private volatile boolean any;
 
-    OpenStreams(Http2ConnectionHandler http2, int max, OpenConnections all) {
+    /** @param ctx of the HTTP/2 handler */
+    OpenStreams(ChannelHandlerContext ctx, Http2ConnectionHandler http2, int max, OpenConnections all) {
+        this.ctx = ctx;
         this.http2 = http2;
         this.connection = http2.connection();
         this.max = max;
@@ -96,19 +99,35 @@ final class OpenStreams extends Http2ConnectionAdapter {
     /**
      * Ends some of them, as if the client had cancelled them.
      *
-     * @param ctx of the HTTP/2 handler
      * @return whether that was the last of them
      */
-    boolean endSome(ChannelHandlerContext ctx) throws Http2Exception {
+    boolean endSome() throws Http2Exception {
         List<Http2Stream> streams = new ArrayList<>(ENDED_A_TURN);
         connection.forEachActiveStream(stream -> {
             streams.add(stream);
             return streams.size() < ENDED_A_TURN;
         });
         for (Http2Stream stream : streams) {
+            end(stream);
+        }
+        return streams.isEmpty();
+    }
+
+    /** Frees what waits to be sent at once, whether or not the client reads. etcd's client resumes a watch after this error. */
+    void reset(Http2Stream stream) {
+        var unused = http2.resetStream(ctx, stream.id(), Http2Error.INTERNAL_ERROR.code(), ctx.newPromise());
+        try {
+            end(stream);
+        } catch (Http2Exception e) {
+            http2.onError(ctx, false, e);
+        }
+        ctx.flush();
+    }
+
+    private void end(Http2Stream stream) throws Http2Exception {
+        if (stream.state() != Http2Stream.State.CLOSED) {
             http2.decoder().frameListener().onRstStreamRead(ctx, stream.id(), Http2Error.CANCEL.code());
             http2.closeStream(stream, ctx.newSucceededFuture());
         }
-        return streams.isEmpty();
     }
 }

@@ -98,6 +98,11 @@ final class PacedReader {
         }
     }
 
+    /** Whether the client's bytes wait here, and the socket is not read. */
+    boolean isHoldingBack() {
+        return !unread.isEmpty();
+    }
+
     /** What waits is not handed on any more. Idempotent. */
     void close() {
         closed = true;

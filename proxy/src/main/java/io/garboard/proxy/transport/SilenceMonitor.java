@@ -25,10 +25,12 @@ final class SilenceMonitor {
     private final long intervalNanos;
     private final long timeoutNanos;
     private final LongSupplier lastHeardNanos;
+    private final Runnable close;
     private @Nullable Future<?> next;
 
     SilenceMonitor(
-            ChannelHandlerContext ctx, Http2ConnectionHandler http2, Keepalive keepalive, LongSupplier lastHeardNanos) {
+            ChannelHandlerContext ctx, Http2ConnectionHandler http2, Keepalive keepalive, LongSupplier lastHeardNanos, Runnable close) {
+        this.close = close;
         this.ctx = ctx;
         this.http2 = http2;
         this.lastHeardNanos = lastHeardNanos;
@@ -72,7 +74,7 @@ final class SilenceMonitor {
             LOG.warn(
                     "closing connection to {}: keepalive ping timed out",
                     ctx.channel().remoteAddress());
-            ctx.close().addListener(ChannelFutureListener.FIRE_EXCEPTION_ON_FAILURE);
+            close.run();
         } else {
             schedule(this::pingIfSilent, intervalNanos);
         }

@@ -1,83 +1,110 @@
 package io.garboard.proxy.transport;
 
-import java.util.LinkedHashMap;
-import java.util.Map;
+import io.garboard.proxy.transport.BufferedBytes.Reservations;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
- * One connection's requests that exceed a stream's window. Each waits, by HTTP/2 flow control, until there is memory for all of it,
- * so half-received requests never wait for each other. It keeps that memory until the member has responded. Confined to the event
- * loop.
+ * One connection's large requests. Each waits, by HTTP/2 flow control, until there is memory for all of it, so half-received requests
+ * never wait for each other. It keeps that memory until the member has responded. Confined to the event loop.
  */
 public final class Uploads {
 
-    /** HTTP/2's default. A smaller window would only take effect once the client has acknowledged it. */
-    public static final int WINDOW_BYTES = 65_535;
+    /** A larger request is an upload. It is also what one is charged while it waits, although its window may hold twice as much. */
+    public static final int SMALL_BYTES = 65_535;
+
+    /** What a stream may send unasked. A larger request takes a second round trip. */
+    public static final int WINDOW_BYTES = 128 << 10;
+
+    /** A sender that fills its window in this time needs about a second for the largest request. */
+    private static final long FAST_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /** Below what {@link CallQueue} runs at once, so that small requests do not queue behind these. */
     private static final long ADMITTED_BYTES_MAX = 12 << 20;
 
     private final ClientConnection connection;
-    private final UploadMemory memory;
+    private final BufferedBytes all;
     private final long admittedBytesMax;
     private final long waitingMax;
-    private final Map<Upload, Runnable> waiting = new LinkedHashMap<>();
+    private final Set<Upload> waiting = new LinkedHashSet<>();
+    private final Set<Upload> arriving = new LinkedHashSet<>();
+
     private long admittedBytes;
-    private int arriving;
     private long admissionsSeen;
 
-    Uploads(ClientConnection connection, UploadMemory memory, long connectionBytes) {
+    /** Whether one of those that wait has filled its window quickly. Later ones share the link with it. */
+    private boolean fast;
+
+    Uploads(ClientConnection connection, BufferedBytes all, long connectionBytes) {
         this.connection = connection;
-        this.memory = memory;
+        this.all = all;
         this.admittedBytesMax = Math.min(ADMITTED_BYTES_MAX, connectionBytes);
-        this.waitingMax = Math.max(1, 2 * (connectionBytes / WINDOW_BYTES));
+        this.waitingMax = Math.max(1, 2 * (connectionBytes / SMALL_BYTES));
+    }
+
+    /** The call of an upload. */
+    public interface Sender {
+        /** The rest of the request may come. */
+        void admitted();
+
+        /** The call must end. Its request has not been looked at. */
+        void evicted();
     }
 
     /** One request. */
     final class Upload {
         private final int sizeBytes;
-        private boolean admitted;
-        private boolean whole;
+        private final Sender sender;
 
-        Upload(int sizeBytes) {
+        /** Null unless it is admitted. */
+        private @Nullable Reservations memory;
+
+        Upload(int sizeBytes, Sender sender) {
             this.sizeBytes = sizeBytes;
+            this.sender = sender;
         }
 
-        /** Runs {@code onAdmitted}, perhaps at once, when the rest may come. False if too many wait. */
-        boolean enqueue(Runnable onAdmitted) {
+        /** It may be admitted at once. False if too many wait. */
+        boolean enqueue() {
             if (waiting.size() >= waitingMax) {
                 return false;
             }
-            waiting.put(this, onAdmitted);
+            waiting.add(this);
             advance();
             return true;
         }
 
-        /** Returns whether its memory is accounted for here. */
-        boolean arrived() {
-            if (!admitted) {
-                // The client has ignored the window, or it had been widened before the size was known.
-                end();
-            } else if (!whole) {
-                whole = true;
-                arriving--;
+        /** While it waits: so much of it has come in so long. */
+        void received(long bytes, long nanos) {
+            if (!fast && bytes >= Math.min(sizeBytes, WINDOW_BYTES) && nanos <= FAST_NANOS && waiting.contains(this)) {
+                fast = true;
+                advance();
             }
-            return admitted;
+        }
+
+        void arrived() {
+            arriving.remove(this);
         }
 
         /** Idempotent. */
         void end() {
-            if (admitted) {
-                admitted = false;
-                arriving -= whole ? 0 : 1;
+            if (memory != null) {
+                arriving.remove(this);
                 admittedBytes -= sizeBytes;
                 memory.release(sizeBytes);
-            } else if (waiting.remove(this) == null) {
+                memory = null;
+            } else if (!waiting.remove(this)) {
                 return;
             }
             // Not from within: a call that is being ended must not start others.
             connection.advanceLater();
             if (waiting.isEmpty()) {
-                memory.leave(connection);
+                fast = false;
+                leaveQueues();
                 connection.report();
             }
         }
@@ -87,9 +114,13 @@ public final class Uploads {
         return !waiting.isEmpty();
     }
 
-    /** What the waiting requests may have sent. */
+    /** Whether the client owes the rest of an admitted request. */
+    boolean isAnyArriving() {
+        return !arriving.isEmpty();
+    }
+
     long waitingBytes() {
-        return (long) waiting.size() * WINDOW_BYTES;
+        return (long) waiting.size() * SMALL_BYTES;
     }
 
     /**
@@ -98,25 +129,48 @@ public final class Uploads {
      */
     boolean keepsOthersWaiting() {
         long before = admissionsSeen;
-        admissionsSeen = memory.admissions();
-        return admissionsSeen == before && arriving > 0 && memory.keepsOthersWaiting(connection);
+        admissionsSeen = all.uploads.admissions();
+        return admissionsSeen == before && isAnyArriving() && all.uploads.keepsOthersWaiting(connection);
+    }
+
+    /** Ends the calls whose requests have not reached the member, and returns how many. Those that wait would only stall in turn. */
+    int evict() {
+        List<Upload> evicted = new ArrayList<>(waiting);
+        evicted.addAll(arriving);
+        evicted.forEach(upload -> upload.sender.evicted());
+        return evicted.size();
     }
 
     void advance() {
         while (!waiting.isEmpty()) {
-            Upload next = waiting.keySet().iterator().next();
+            Upload next = waiting.iterator().next();
             if (!connection.admits(admittedBytes == 0 || admittedBytes + next.sizeBytes <= admittedBytesMax)) {
-                memory.leave(connection);
+                leaveQueues();
                 break;
             }
-            if (!memory.tryTake(connection, next.sizeBytes)) {
+            next.memory = reserve(next.sizeBytes);
+            if (next.memory == null) {
                 break;
             }
-            next.admitted = true;
+            leaveQueues();
             admittedBytes += next.sizeBytes;
-            arriving++;
-            waiting.remove(next).run();
+            waiting.remove(next);
+            arriving.add(next);
+            fast &= !waiting.isEmpty();
+            next.sender.admitted();
         }
         connection.report();
+    }
+
+    private @Nullable Reservations reserve(int sizeBytes) {
+        if (all.uploads.tryTake(connection, sizeBytes)) {
+            return all.uploads;
+        }
+        return fast && all.fastUploads.tryTake(connection, sizeBytes) ? all.fastUploads : null;
+    }
+
+    private void leaveQueues() {
+        all.uploads.leave(connection);
+        all.fastUploads.leave(connection);
     }
 }

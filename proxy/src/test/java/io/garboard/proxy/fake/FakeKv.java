@@ -95,18 +95,19 @@ public final class FakeKv implements KvService {
         if (range(request).getKvsCount() > rowsMax) {
             executor.execute(() -> callback.fail(EtcdError.ANSWER_TOO_LARGE));
         } else {
-            read(context, callback, () -> range(request));
+            read(context, request, callback, () -> range(request));
         }
     }
 
     /** As the member does, it reads when there is room for the answer. */
     private void read(
             RequestContext context,
+            RangeRequest request,
             ResponseCallback<RangeResponse> callback,
             java.util.function.Supplier<RangeResponse> read) {
         if (context.isEnded()) {
             callback.fail(EtcdError.REQUEST_CANCELED);
-        } else if (context.room().isFree(false, () -> read(context, callback, read))) {
+        } else if (context.room().isFree(!request.getRangeEnd().isEmpty(), () -> read(context, request, callback, read))) {
             reads.incrementAndGet();
             answer(callback, read);
         }
@@ -124,7 +125,7 @@ public final class FakeKv implements KvService {
             return;
         }
         ranges.add(request);
-        read(context, callback, () -> {
+        read(context, request, callback, () -> {
             RangeResponse whole = range(request);
             for (ByteString row : whole.getKvsList()) {
                 buffer.room(row.size()).put(row.asReadOnlyByteBuffer());

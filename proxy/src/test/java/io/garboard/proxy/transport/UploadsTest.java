@@ -30,7 +30,7 @@ final class UploadsTest {
         }
     }
 
-    private static final class Put {
+    private static final class Put implements Uploads.Sender {
         final CallQueue.Slot slot;
         final int sizeBytes;
         final boolean accepted;
@@ -40,7 +40,21 @@ final class UploadsTest {
         Put(ClientConnection connection, int sizeBytes) {
             this.slot = connection.newSlot();
             this.sizeBytes = sizeBytes;
-            this.accepted = slot.awaitUpload(sizeBytes, () -> admitted = true);
+            this.accepted = slot.awaitUpload(sizeBytes, this);
+        }
+
+        @Override
+        public void admitted() {
+            admitted = true;
+        }
+
+        @Override
+        public void evicted() {
+            end();
+        }
+
+        void fillWindowIn(long millis) {
+            slot.uploading(Uploads.WINDOW_BYTES, millis * 1_000_000);
         }
 
         void arrive() {
@@ -72,6 +86,7 @@ final class UploadsTest {
             if (step < 3_000 && open.size() < 100 && random.nextBoolean()) {
                 Put put = new Put(connections.get(random.nextInt(connections.size())), random.nextInt(70_000, 2 * MIB));
                 assertThat(put.accepted).as(replay).isTrue();
+                put.fillWindowIn(random.nextInt(400));
                 open.add(put);
             } else if (!open.isEmpty()) {
                 Put put = open.get(random.nextInt(open.size()));
@@ -88,7 +103,7 @@ final class UploadsTest {
                             .mapToLong(put -> put.sizeBytes)
                             .sum())
                     .as(replay)
-                    .isBetween(open.isEmpty() ? 0L : 1L, 8L * MIB);
+                    .isBetween(open.isEmpty() ? 0L : 1L, 12L * MIB);
         }
         assertThat(all.bytes()).as(replay).isZero();
     }
@@ -108,6 +123,28 @@ final class UploadsTest {
         runLoop();
 
         assertThat(other.admitted).isTrue();
+    }
+
+    @Test
+    void slowSendersDoNotDelayAFastOneHoweverManyTheyAre() {
+        List<Put> slow = Stream.generate(() -> new Put(connection(), MIB)).limit(50).toList();
+        slow.forEach(put -> put.fillWindowIn(650));
+        assertThat(slow).filteredOn(put -> put.admitted).hasSize(8);
+
+        ClientConnection fast = connection();
+        for (int i = 0; i < 10; i++) {
+            Put put = new Put(fast, MIB);
+            put.fillWindowIn(2);
+            assertThat(put.admitted).isTrue();
+            put.arrive();
+            put.end();
+            runLoop();
+        }
+        assertThat(new Put(fast, MIB).admitted).as("it shows its speed each time").isFalse();
+
+        slow.get(0).end();
+        runLoop();
+        assertThat(slow.get(8).admitted).as("the slow ones keep their order").isTrue();
     }
 
     @Test

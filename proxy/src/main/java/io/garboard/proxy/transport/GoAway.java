@@ -1,0 +1,69 @@
+package io.garboard.proxy.transport;
+
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http2.Http2Connection;
+import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.netty.handler.codec.http2.Http2Error;
+
+/**
+ * Tells an HTTP/2 client to start no more calls, without failing those that are on their way. The first GOAWAY admits every stream. The
+ * second names the last one, once a ping has shown that the client has seen the first. Confined to the event loop, except for {@link
+ * #isFinal}.
+ *
+ * <p>Source: RFC 9113, section 6.8.
+ */
+final class GoAway {
+
+    private static final long PING_DATA = 0x676f61776179L;
+
+    private final ChannelHandlerContext ctx;
+    private final Http2ConnectionHandler http2;
+
+    private boolean announced;
+    private volatile boolean isFinal;
+
+    /** @param ctx of the HTTP/2 handler */
+    GoAway(ChannelHandlerContext ctx, Http2ConnectionHandler http2) {
+        this.ctx = ctx;
+        this.http2 = http2;
+    }
+
+    void announce() {
+        if (http2.connection().goAwaySent()) {
+            isFinal = true;
+            return;
+        }
+        announced = true;
+        send(Integer.MAX_VALUE);
+        var unused = http2.encoder().writePing(ctx, false, PING_DATA, ctx.newPromise());
+        ctx.flush();
+    }
+
+    void pingAcknowledged(long data) {
+        if (announced && data == PING_DATA) {
+            finish();
+        }
+    }
+
+    /** Names the last stream, so that the client may repeat later ones elsewhere. Idempotent. */
+    void finish() {
+        Http2Connection connection = http2.connection();
+        int last = connection.remote().lastStreamCreated();
+        if (!connection.goAwaySent() || connection.remote().lastStreamKnownByPeer() > last) {
+            send(last);
+            ctx.flush();
+        }
+        isFinal = true;
+    }
+
+    /** Whether no more calls can arrive. */
+    boolean isFinal() {
+        return isFinal;
+    }
+
+    private void send(int lastStreamId) {
+        var unused =
+                http2.goAway(ctx, lastStreamId, Http2Error.NO_ERROR.code(), Unpooled.EMPTY_BUFFER, ctx.newPromise());
+    }
+}

@@ -1,0 +1,123 @@
+package io.garboard.proxy.transport;
+
+import io.netty.channel.Channel;
+import io.netty.handler.codec.http2.Http2Stream;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Takes memory back from a client that has stopped reading or sending, when others need it. It first ends the calls that hold the
+ * memory. It closes the connection only later, so that a client that merely pauses keeps its watches. Confined to the event loop.
+ */
+final class StallMonitor {
+
+    private static final Logger LOG = LoggerFactory.getLogger(StallMonitor.class);
+
+    /** A client that moves less between two checks, while it owes more, is stalled. */
+    static final int STALLED_BYTES = 64 << 10;
+
+    // The first check only finds that something is owed, so these stand for two and seven whole seconds.
+    private static final int CHECKS_TO_RESET = 3;
+    private static final int CHECKS_TO_CLOSE = 8;
+
+    private static final long CHECK_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(900);
+
+    private final Channel channel;
+    private final ClientConnection client;
+    private final BufferedBytes all;
+    private final PacedReader reader;
+    private final Runnable close;
+
+    private @Nullable OpenStreams streams;
+    private @Nullable ForgivingFlowController responses;
+
+    private long checkedNanos = System.nanoTime() - CHECK_NANOS_MIN;
+    private long sentBytes;
+    private long receivedBytes;
+    private int unreadChecks;
+    private int unfinishedChecks;
+
+    StallMonitor(Channel channel, ClientConnection client, BufferedBytes all, PacedReader reader, Runnable close) {
+        this.channel = channel;
+        this.client = client;
+        this.all = all;
+        this.reader = reader;
+        this.close = close;
+    }
+
+    /** The client speaks HTTP/2. */
+    void watch(OpenStreams open, ForgivingFlowController flow) {
+        streams = open;
+        responses = flow;
+    }
+
+    void sent(int bytes) {
+        sentBytes += bytes;
+    }
+
+    void received(int bytes) {
+        receivedBytes += bytes;
+    }
+
+    /** Called about once a second. Time in which this side did not read is not counted against the client. */
+    void check(long nowNanos) {
+        // Checks pile up behind a blocked event loop.
+        if (nowNanos - checkedNanos < CHECK_NANOS_MIN) {
+            return;
+        }
+        checkedNanos = nowNanos;
+        client.unread(streams == null ? 0 : streams.unreadBytes(STALLED_BYTES));
+        if (!reader.isHoldingBack() || ClientConnection.hasSocketBacklog(channel)) {
+            unreadChecks = sentBytes < STALLED_BYTES && client.responseBytes() >= STALLED_BYTES ? unreadChecks + 1 : 0;
+            unfinishedChecks = receivedBytes < STALLED_BYTES && client.owesRequests() ? unfinishedChecks + 1 : 0;
+            relieve();
+        }
+        // Afterwards, since what a reset discards counts as sent.
+        sentBytes = 0;
+        receivedBytes = 0;
+    }
+
+    private void relieve() {
+        boolean isShort = all.isFullOfResponses() || all.isFullOfRequests();
+        long heldBytes = client.heldBytes();
+        int ended = 0;
+        if (client.uploads.keepsOthersWaiting() && unfinishedChecks >= CHECKS_TO_RESET) {
+            ended += client.uploads.evict();
+        } else if ((isShort && unreadChecks >= CHECKS_TO_CLOSE)
+                || (all.isFullOfRequests() && unfinishedChecks >= CHECKS_TO_CLOSE)) {
+            LOG.warn(
+                    "closing connection to stalled client {}: {} bytes are buffered",
+                    channel.remoteAddress(),
+                    heldBytes);
+            close.run();
+            return;
+        }
+        ended += resetResponses();
+        if (ended > 0) {
+            LOG.warn(
+                    "ended {} calls of stalled client {}, whose memory others need: {} bytes were buffered",
+                    ended,
+                    channel.remoteAddress(),
+                    heldBytes);
+        }
+    }
+
+    private int resetResponses() {
+        OpenStreams open = streams;
+        if (open == null || responses == null) {
+            return 0;
+        }
+        List<Http2Stream> stalled = responses.checkLarge((stream, blockedChecks) ->
+                // A watch gets as long as its connection.
+                Math.max(blockedChecks, unreadChecks)
+                        >= (stream.state().remoteSideOpen() ? CHECKS_TO_CLOSE : CHECKS_TO_RESET));
+        if (!all.isFullOfResponses()) {
+            return 0;
+        }
+        stalled.forEach(open::reset);
+        return stalled.size();
+    }
+}
