@@ -183,6 +183,13 @@ public final class HttpPeerNetwork implements PeerNetwork {
     }
 
     @Override
+    public boolean isReceivingSlowly(long memberId) {
+        Running now = running;
+        PeerLink link = now == null ? null : now.links().find(memberId);
+        return link != null && link.isReceivingSlowly();
+    }
+
+    @Override
     public Optional<LinkError> linkError(long memberId) {
         Running now = running;
         PeerLink link = now == null ? null : now.links().find(memberId);

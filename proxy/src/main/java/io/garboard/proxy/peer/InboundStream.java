@@ -37,6 +37,7 @@ final class InboundStream implements Subscriber<HttpObject>, FrameReader.Sink {
     private final long from;
     private final StreamKind kind;
     private final String process;
+    private final long reportNanos;
     private final PeerHandler handler;
     private final PeerMetrics.ForMember metrics;
     private final FrameReader frames;
@@ -49,6 +50,7 @@ final class InboundStream implements Subscriber<HttpObject>, FrameReader.Sink {
     private HistoryOrigin origin = HistoryOrigin.UNKNOWN;
     private boolean ended;
     private boolean heard;
+    private long echoedNanos = System.nanoTime();
 
     InboundStream(
             long from,
@@ -59,6 +61,8 @@ final class InboundStream implements Subscriber<HttpObject>, FrameReader.Sink {
         this.from = from;
         this.kind = kind;
         this.process = context.process();
+        this.reportNanos =
+                TimeUnit.MILLISECONDS.toNanos(2 * context.config().timing().probeMillis());
         this.handler = context.handler();
         this.metrics = context.metrics().of(from);
         this.loop = request.eventLoop().withoutContext();
@@ -123,6 +127,9 @@ final class InboundStream implements Subscriber<HttpObject>, FrameReader.Sink {
         }
         try {
             frames.add(data.byteBuf());
+            if (kind == StreamKind.BULK && System.nanoTime() - echoedNanos >= reportNanos) {
+                echo(PeerProtocol.PROGRESS_NONCE);
+            }
         } catch (MalformedMessageException e) {
             metrics.receiveFailed();
             end("it is malformed: " + e.getMessage());
@@ -143,6 +150,11 @@ final class InboundStream implements Subscriber<HttpObject>, FrameReader.Sink {
         if (origin.conflictsWith(handler.origin())) {
             close(Handshake.OTHER_HISTORY);
         }
+        echo(nonce);
+    }
+
+    private void echo(long nonce) {
+        echoedNanos = System.nanoTime();
         // A member sends the next probe once this one has come back; whoever floods gets one answer at a time.
         if (echo.isDone()
                 && response.tryWrite(HttpData.wrap(alloc.buffer(Long.BYTES).writeLong(nonce)))) {

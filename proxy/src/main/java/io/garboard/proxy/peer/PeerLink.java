@@ -106,6 +106,10 @@ final class PeerLink implements PeerStream.Owner {
         return activeSinceNanos;
     }
 
+    boolean isReceivingSlowly() {
+        return bulk.hasReportedProgress();
+    }
+
     /** Why the last attempt to connect failed, or what broke the connection last; empty while the member is reached. */
     String lastFailure() {
         return lastFailure;

@@ -30,7 +30,9 @@ final class PeerListeners {
 
     private static final Logger LOG = LoggerFactory.getLogger(PeerListeners.class);
 
-    private static final int FRAME_BYTES = 1 << 20;
+    /** A frame is only seen once it is whole, so a larger one would make a slow link look silent. */
+    private static final int FRAME_BYTES = 64 << 10;
+
     private static final int STREAM_WINDOW_BYTES = 4 << 20;
     private static final int CONNECTION_WINDOW_BYTES = 16 << 20;
 

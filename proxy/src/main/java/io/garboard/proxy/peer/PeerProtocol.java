@@ -79,6 +79,9 @@ final class PeerProtocol {
     static final byte PROBE = 0;
     static final int PROBE_BYTES = 1 + Long.BYTES;
 
+    /** Echoed unasked while data arrives and no probe does, as behind a large entry on a slow link. Earlier releases ignore it. */
+    static final long PROGRESS_NONCE = 0;
+
     // What etcd answers on its peer port as well.
 
     static final String MEMBERS = "/members";

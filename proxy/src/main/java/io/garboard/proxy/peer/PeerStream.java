@@ -73,6 +73,9 @@ final class PeerStream implements StreamRequest.Owner {
     private boolean probeDue;
     private boolean probeOpen;
 
+    /** When the receiver last reported progress without a probe; 0 for never. */
+    private volatile long progressNanos;
+
     PeerStream(StreamKind kind, long memberId, List<String> urls, PeerContext context, Owner owner) {
         this.kind = kind;
         this.memberId = memberId;
@@ -97,6 +100,14 @@ final class PeerStream implements StreamRequest.Owner {
         if (idle.compareAndSet(true, false)) {
             loop.execute(this::pump);
         }
+    }
+
+    boolean hasReportedProgress() {
+        long reported = progressNanos;
+        return reported != 0
+                && System.nanoTime() - reported
+                        < TimeUnit.MILLISECONDS.toNanos(
+                                context.config().timing().silenceMillis());
     }
 
     // ---- the event loop ----
@@ -203,7 +214,7 @@ final class PeerStream implements StreamRequest.Owner {
             probeDue = true;
             probeSentNanos = System.nanoTime();
             pump();
-        } else if (current != null && silentNanos > silenceNanos()) {
+        } else if (current != null && silentNanos > silenceNanos() && !hasReportedProgress()) {
             current.abort("no answer for " + TimeUnit.NANOSECONDS.toMillis(silentNanos) + " ms"
                     + (kind == StreamKind.BULK ? ConnectionFailures.FOR_ENTRIES : ""));
         }
@@ -217,7 +228,9 @@ final class PeerStream implements StreamRequest.Owner {
 
     @Override
     public void echoed(long nonce) {
-        if (probeOpen && nonce == probeSentNanos) {
+        if (nonce == PeerProtocol.PROGRESS_NONCE) {
+            progressNanos = System.nanoTime();
+        } else if (probeOpen && nonce == probeSentNanos) {
             probeOpen = false;
             if (kind == StreamKind.CONTROL) {
                 // On the other stream it would tell how long entries take, not how far the member is away.

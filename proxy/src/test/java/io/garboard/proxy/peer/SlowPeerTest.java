@@ -74,6 +74,22 @@ class SlowPeerTest {
         }
     }
 
+    /** The entry takes eight seconds, and the probe behind it is given up after six. */
+    @Test
+    void aSlowLinkReportsItsProgressAndIsKept() throws InterruptedException {
+        try (TestPeer one = sender(TestPeer.TIMING.withProbes(20, 2_000))) {
+            line.slowDown(50);
+            AppendRequest append = PeerMessagesTest.append(1, 2, 0, 1, 160 << 14);
+            one.network.send(List.of(append));
+
+            TestPeer.await("progress is reported", () -> one.network.isReceivingSlowly(2));
+            assertThat(FakePeer.next(two.handler.messages)).isEqualTo(append);
+
+            line.stall();
+            TestPeer.await("a hole reports none", () -> !one.network.isReceivingSlowly(2));
+        }
+    }
+
     @Test
     void aDeadMemberIsNoticedByItsSilence() throws InterruptedException {
         try (TestPeer one = sender(TestPeer.TIMING.withProbes(20, 200))) {

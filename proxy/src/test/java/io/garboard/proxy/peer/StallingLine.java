@@ -17,6 +17,7 @@ final class StallingLine implements AutoCloseable {
     private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
     private final Set<Socket> dead = ConcurrentHashMap.newKeySet();
     private boolean stalled;
+    private volatile long pauseMillis;
 
     StallingLine(int target) throws IOException {
         this.target = target;
@@ -41,6 +42,11 @@ final class StallingLine implements AutoCloseable {
     /** As {@link #stall}, but connections that are opened from now on work. */
     synchronized void stallOpen() {
         dead.addAll(sockets);
+    }
+
+    /** Pauses after each 16 KiB. */
+    void slowDown(long millis) {
+        pauseMillis = millis;
     }
 
     synchronized void heal() {
@@ -79,6 +85,7 @@ final class StallingLine implements AutoCloseable {
             for (int length = in.read(buffer); length >= 0; length = in.read(buffer)) {
                 awaitMoving(from);
                 out.write(buffer, 0, length);
+                Thread.sleep(pauseMillis * length / buffer.length);
             }
         } catch (IOException e) {
             // One end is gone; the other follows.

@@ -88,6 +88,11 @@ public interface PeerNetwork extends Transport, AutoCloseable {
     @Override
     long activeSinceNanos(long memberId);
 
+    /** Whether the member has lately reported that entries arrive, but slowly. */
+    default boolean isReceivingSlowly(long memberId) {
+        return false;
+    }
+
     /** Why the connection to the member is down, or has broken in the last moments. */
     default Optional<LinkError> linkError(long memberId) {
         return Optional.empty();

@@ -24,8 +24,10 @@ import java.util.concurrent.TimeUnit;
  */
 public final class CommitMonitor {
 
-    /** Longer than the largest entry takes on a slow link. */
     private static final int PATIENCE_ELECTIONS = 5;
+
+    /** Longer than a slow link takes to report its progress. */
+    private static final long PATIENCE_MILLIS_MIN = 5_000;
 
     private final RaftNode node;
     private final NodeConfig config;
@@ -51,13 +53,21 @@ public final class CommitMonitor {
         NodeStatus status = node.status();
         long before = progress;
         progress = progressOf(status);
-        if (progress != before || status.role() != RoleKind.LEADER || status.lastIndex() <= status.commitIndex()) {
+        if (progress != before
+                || status.role() != RoleKind.LEADER
+                || status.lastIndex() <= status.commitIndex()
+                || isSending(status)) {
             progressNanos = scheduler.nanoTime();
         } else if (TimeUnit.NANOSECONDS.toMillis(scheduler.nanoTime() - progressNanos)
-                >= PATIENCE_ELECTIONS * config.electionMillis()) {
+                >= Math.max(PATIENCE_MILLIS_MIN, PATIENCE_ELECTIONS * config.electionMillis())) {
             progressNanos = scheduler.nanoTime();
             askVoters(status);
         }
+    }
+
+    private boolean isSending(NodeStatus status) {
+        return status.progress().stream()
+                .anyMatch(member -> !member.isLearner() && network.isReceivingSlowly(member.memberId()));
     }
 
     private static long progressOf(NodeStatus status) {
