@@ -39,6 +39,15 @@ final class BackupLoop implements AutoCloseable {
         poller = MemberThreads.system().poll("backup-" + name, this::attempt);
     }
 
+    /** Takes the next step now, unless the last one has failed. Returns whether it will. */
+    boolean hurry() {
+        if (isFailing()) {
+            return false;
+        }
+        poller.wake();
+        return true;
+    }
+
     boolean isFailing() {
         return !lastError.isEmpty();
     }

@@ -1,6 +1,7 @@
 package io.garboard.backup;
 
 import io.garboard.core.command.BackupTimeline;
+import io.garboard.core.service.PendingChanges;
 import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -38,6 +39,9 @@ public final class BackupTask implements AutoCloseable {
     final KeyCheck keys;
     final StoreProbe probe;
     final SharingCheck sharing;
+    private final BackupLoop follows;
+    private final BackupLoop captures;
+    private final BackupLoop uploads;
     private final List<BackupLoop> loops;
 
     /**
@@ -77,11 +81,13 @@ public final class BackupTask implements AutoCloseable {
         keys = new KeyCheck(spool, store, config.testEvery(), restorer, clock);
         probe = new StoreProbe(spool, store, config.changesEvery(), clock);
         sharing = new SharingCheck(store, clock);
-        BackupLoop uploads = new BackupLoop("save-changes", upload::step);
+        follows = new BackupLoop("timeline", timelines::follow);
+        captures = new BackupLoop("read-changes", capture::step);
+        uploads = new BackupLoop("save-changes", upload::step);
         BackupLoop fullUploads = new BackupLoop("save-everything", fulls::step);
         loops = List.of(
-                new BackupLoop("timeline", timelines::follow),
-                new BackupLoop("read-changes", capture::step),
+                follows,
+                captures,
                 uploads,
                 fullUploads,
                 new BackupLoop("probe", () -> {
@@ -121,6 +127,28 @@ public final class BackupTask implements AutoCloseable {
             Throwable cause = e.getCause();
             throw new IOException(cause == null ? e.toString() : String.valueOf(cause.getMessage()), cause);
         }
+    }
+
+    /** As {@link PendingChanges#save}. A step that is failing is not waited for. */
+    public PendingChanges.State save(long revision) {
+        if (!member.service().isChosen(config.member())) {
+            return PendingChanges.State.NOT_WRITER;
+        }
+        if (spool.timeline() == null) {
+            return follows.hurry() ? PendingChanges.State.READING : PendingChanges.State.SETTLED;
+        }
+        long captured = spool.capturedRevision();
+        if (captured == ChangeSpool.NO_POSITION) {
+            // The next file is a full backup.
+            return PendingChanges.State.SETTLED;
+        }
+        if (captured < revision) {
+            capture.request(revision);
+            return captures.hurry() ? PendingChanges.State.READING : PendingChanges.State.SETTLED;
+        }
+        return spool.waitingBytes() > 0 && savedRevision() < revision && uploads.hurry()
+                ? PendingChanges.State.UPLOADING
+                : PendingChanges.State.SETTLED;
     }
 
     /** Up to which revision this member has saved; 0 if it has not. Any thread. */

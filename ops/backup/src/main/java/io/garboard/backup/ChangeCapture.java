@@ -10,8 +10,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.concurrent.atomic.AtomicLong;
 
-/** Reads from the member what has changed, every few seconds, whatever the store does. Confined to one thread. */
+/** Reads from the member what has changed, every few seconds, whatever the store does. Confined to one thread, except for {@link #request}. */
 final class ChangeCapture {
 
     private final SavedMember member;
@@ -19,6 +20,7 @@ final class ChangeCapture {
     private final Duration every;
     private final InstantSource clock;
     private final Interval interval = new Interval();
+    private final AtomicLong requestedRevision = new AtomicLong();
 
     ChangeCapture(SavedMember member, ChangeSpool spool, Duration every, InstantSource clock) {
         this.member = member;
@@ -27,10 +29,17 @@ final class ChangeCapture {
         this.clock = clock;
     }
 
+    /** Makes the changes up to this revision due at once. */
+    void request(long revision) {
+        requestedRevision.accumulateAndGet(revision, Math::max);
+    }
+
     void step() throws IOException, InterruptedException {
         Position from = spool.position();
         Instant now = clock.instant();
-        if (from == null || !interval.isOver(every, now)) {
+        if (from == null
+                || (!interval.isOver(every, now)
+                        && requestedRevision.get() <= from.file().revision())) {
             return;
         }
         // A linearizable read first, so that the state includes everything acknowledged by now.

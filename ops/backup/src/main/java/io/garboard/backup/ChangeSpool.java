@@ -24,6 +24,8 @@ final class ChangeSpool {
 
     private static final Logger LOG = LoggerFactory.getLogger(ChangeSpool.class);
 
+    static final long NO_POSITION = -1;
+
     /** The file that the next change file follows. */
     record Position(Timeline timeline, BackupFile file) {}
 
@@ -44,6 +46,7 @@ final class ChangeSpool {
 
     // Also read without the lock, which a hung disk can hold.
     private volatile long waitingBytes;
+    private volatile long capturedRevision = NO_POSITION;
     private volatile @Nullable Timeline timeline;
     private volatile long gaps;
 
@@ -62,6 +65,16 @@ final class ChangeSpool {
         return position;
     }
 
+    /** The position's revision, or {@link #NO_POSITION}. */
+    long capturedRevision() {
+        return capturedRevision;
+    }
+
+    private void moveTo(@Nullable Position next) {
+        position = next;
+        capturedRevision = next == null ? NO_POSITION : next.file().revision();
+    }
+
     /** Null while this member writes no backups. */
     @Nullable
     Timeline timeline() {
@@ -71,8 +84,8 @@ final class ChangeSpool {
     /** Starts a timeline; {@code parent} is the stored file that it continues, or null to wait for a full backup. */
     synchronized void begin(Timeline started, @Nullable BackupFile parent) {
         end();
+        moveTo(parent == null ? null : new Position(started, parent));
         timeline = started;
-        position = parent == null ? null : new Position(started, parent);
     }
 
     /** Changes are read from here on if none are yet: history may be compacted during the upload. */
@@ -80,7 +93,7 @@ final class ChangeSpool {
         newestFull = info;
         of.saved().expect(full);
         if (position == null && of.equals(timeline)) {
-            position = new Position(of, full);
+            moveTo(new Position(of, full));
             digest = info.digest();
         }
     }
@@ -125,7 +138,7 @@ final class ChangeSpool {
     }
 
     private void drop() {
-        position = null;
+        moveTo(null);
         digest = ByteString.EMPTY;
         waiting.forEach(file -> delete(file.path()));
         waiting.clear();
@@ -148,7 +161,7 @@ final class ChangeSpool {
         }
         waiting.add(changes);
         waitingBytes += changes.sizeBytes();
-        position = new Position(from.timeline(), changes.file());
+        moveTo(new Position(from.timeline(), changes.file()));
         digest = stateDigest;
         if (waitingBytes > bytesMax) {
             giveUp("the upload queue for the backup store is full (waitingMiB)");

@@ -28,6 +28,7 @@ import io.garboard.core.peer.wire.PeerHashKvRequest;
 import io.garboard.core.peer.wire.PeerHashKvResponse;
 import io.garboard.core.peer.wire.PeerRequest;
 import io.garboard.core.peer.wire.PeerResponse;
+import io.garboard.core.peer.wire.PeerSaveChangesResponse;
 import io.garboard.core.peer.wire.PeerVersionResponse;
 import io.garboard.core.raft.Message;
 import io.garboard.core.service.MemberSoftware;
@@ -223,6 +224,14 @@ final class PeerRequestHandler implements PeerHandler {
                                         .setStatus(status)
                                         .build()));
             case REACH -> services.links().answer(fromMemberId, request.getReach(), callback);
+            case SAVE_CHANGES ->
+                services.compactions()
+                        .save(
+                                request.getSaveChanges().getRevision(),
+                                isWriter -> callback.answer(PeerResponse.newBuilder()
+                                        .setSaveChanges(PeerSaveChangesResponse.newBuilder()
+                                                .setWriter(isWriter))
+                                        .build()));
             case BODY_NOT_SET -> callback.answer(PeerResponses.refused(EtcdError.NOT_CAPABLE));
         }
     }

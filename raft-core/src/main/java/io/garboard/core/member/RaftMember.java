@@ -41,6 +41,7 @@ import io.garboard.core.service.MaintenanceService;
 import io.garboard.core.service.Member;
 import io.garboard.core.service.MemberMetrics;
 import io.garboard.core.service.MemberReport;
+import io.garboard.core.service.PendingChanges;
 import io.garboard.core.service.WatchService;
 import io.garboard.core.snapshot.SnapshotIdentity;
 import io.garboard.core.storage.BufferedStorage;
@@ -288,7 +289,7 @@ public final class RaftMember implements Member, AutoCloseable {
                 self,
                 environment.commands().known(),
                 config.requestMillis());
-        new PeriodicTasks(scheduler, services.proposals(), state, services.space(), compaction)
+        new PeriodicTasks(scheduler, services, state, compaction)
                 .start(config, attributes, versions, snapshots, corruption, scrub);
         scheduler.every(LinkMonitor.CHECK_MILLIS, services::checkPeers);
         leaderChanges.started(() -> {
@@ -348,6 +349,11 @@ public final class RaftMember implements Member, AutoCloseable {
         return different;
     }
 
+    /** Before a stop: completes when another voter leads, or when that has failed or is not needed. The member goes on serving. */
+    public CompletableFuture<Void> handOver() {
+        return node.handOver();
+    }
+
     /** Whether it has founded a cluster alone and is still empty, so that any peer's call would stop it. */
     public boolean mayHaveLostDisk() {
         return founder.isInDoubt();
@@ -404,6 +410,11 @@ public final class RaftMember implements Member, AutoCloseable {
 
     public BackupService backup() {
         return services.backup();
+    }
+
+    /** From now on, a compaction first lets the backups save what it removes. */
+    public void saveBeforeCompactions(PendingChanges changes) {
+        services.compactions().waitFor(changes);
     }
 
     public EncryptionService encryption() {

@@ -17,6 +17,7 @@ import io.garboard.core.wal.WriteAheadLog;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -182,6 +183,23 @@ public final class RaftNode implements Node {
     public void transferLeadership(long toMemberId, TransferCallback callback) {
         raftLoop.transfers.request(toMemberId, callback);
         raftLoop.wake();
+    }
+
+    /** Transfers the leadership as a stop would, but goes on serving. Completes whatever the outcome. */
+    public CompletableFuture<Void> handOver() {
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        transferLeadership(TransferRequests.MOST_ADVANCED, new TransferCallback() {
+            @Override
+            public void transferred() {
+                done.complete(null);
+            }
+
+            @Override
+            public void fail(EtcdError error) {
+                done.complete(null);
+            }
+        });
+        return done;
     }
 
     /** Offers the leadership to a voter that reaches more members. The core may decline. */

@@ -17,6 +17,9 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 final class TransferRequests {
 
+    /** In place of a member's id, which is never 0: whoever can take over soonest. */
+    static final long MOST_ADVANCED = 0;
+
     private static final int REQUESTS = 16;
 
     /** The core gives a transfer up after one election timeout; the election may take another. */
@@ -89,6 +92,13 @@ final class TransferRequests {
     private void begin(Request request) {
         if (core.role() != RoleKind.LEADER) {
             request.callback.fail(EtcdError.NOT_LEADER);
+        } else if (request.toMemberId == MOST_ADVANCED) {
+            if (core.progress().stream().anyMatch(member -> !member.isLearner() && member.recentlyActive())
+                    && transferToMostAdvanced()) {
+                pending.add(new Pending(request, ticks + config.electionTicks()));
+            } else {
+                request.callback.fail(EtcdError.BAD_LEADER_TRANSFEREE);
+            }
         } else if (request.toMemberId == core.leaderId()) {
             request.callback.transferred();
         } else if (!core.transferLeadership(request.toMemberId, LeadershipMove.REQUESTED)) {
@@ -105,7 +115,9 @@ final class TransferRequests {
         }
         long leaderId = core.leaderId();
         pending.removeIf(waiting -> {
-            boolean done = waiting.request.toMemberId == leaderId;
+            boolean done = waiting.request.toMemberId == MOST_ADVANCED
+                    ? leaderId != 0 && core.role() != RoleKind.LEADER
+                    : waiting.request.toMemberId == leaderId;
             if (done) {
                 waiting.request.callback.transferred();
             }

@@ -117,6 +117,7 @@ final class BackupWiring implements AutoCloseable {
         }
         started.start(mayWrite);
         task = started;
+        member.saveBeforeCompactions(started::save);
         LOG.info(
                 "backup: enabled: store={} full={} changes={}",
                 backup.store(),

@@ -8,6 +8,8 @@ import io.garboard.core.command.Command;
 import io.garboard.core.compaction.AutoCompaction;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.lease.Lessor;
+import io.garboard.core.member.services.Compactions;
+import io.garboard.core.member.services.MemberServices;
 import io.garboard.core.member.space.MemberSpace;
 import io.garboard.core.member.state.MemberConfig;
 import io.garboard.core.member.state.MemberSnapshots;
@@ -19,6 +21,7 @@ import io.garboard.core.mvcc.MvccStore;
 import io.garboard.core.mvcc.Result;
 import io.garboard.core.node.Leadership;
 import io.garboard.core.service.CopyMark;
+import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
 import io.garboard.core.storage.BufferedStorage;
 import io.garboard.core.storage.EngineScrub;
@@ -53,6 +56,7 @@ public final class PeriodicTasks {
 
     private final Scheduler scheduler;
     private final Proposals proposals;
+    private final Compactions compactions;
     private final Lessor lessor;
     private final MvccStore store;
     private final BufferedStorage storage;
@@ -63,16 +67,16 @@ public final class PeriodicTasks {
     private boolean warnedOfCopy;
     private long warnedNanos;
 
-    public PeriodicTasks(
-            Scheduler scheduler, Proposals proposals, MemberState state, MemberSpace space, AutoCompaction compaction) {
+    public PeriodicTasks(Scheduler scheduler, MemberServices services, MemberState state, AutoCompaction compaction) {
         this.scheduler = scheduler;
-        this.proposals = proposals;
+        this.proposals = services.proposals();
+        this.compactions = services.compactions();
         this.lessor = state.lessor();
         this.store = state.store();
         this.storage = state.storage();
         this.headers = state.headers();
         this.tokens = state.tokens();
-        this.space = space;
+        this.space = services.space();
         this.compaction = compaction;
     }
 
@@ -182,20 +186,19 @@ public final class PeriodicTasks {
         }
         CompactionRequest request =
                 CompactionRequest.newBuilder().setRevision(revision).build();
-        proposals.propose(
-                Command.newBuilder().setCompaction(request).build(), new ResponseCallback<CompactionResponse>() {
-                    @Override
-                    public void succeed(CompactionResponse response) {
-                        LOG.info("automatic compaction: revision={}", revision);
-                        finished(true);
-                    }
+        compactions.propose(RequestContext.INTERNAL, request, new ResponseCallback<CompactionResponse>() {
+            @Override
+            public void succeed(CompactionResponse response) {
+                LOG.info("automatic compaction: revision={}", revision);
+                finished(true);
+            }
 
-                    @Override
-                    public void fail(EtcdError error) {
-                        LOG.warn("automatic compaction failed: revision={} error={}", revision, error.text());
-                        finished(error == EtcdError.COMPACTED);
-                    }
-                });
+            @Override
+            public void fail(EtcdError error) {
+                LOG.warn("automatic compaction failed: revision={} error={}", revision, error.text());
+                finished(error == EtcdError.COMPACTED);
+            }
+        });
     }
 
     private void finished(boolean done) {

@@ -31,6 +31,7 @@ public final class MemberServices {
     private final LeaderRequests leaderRequests;
     private final LinkMonitor links;
     private final CommitMonitor commits;
+    private final Compactions compactions;
     private final RaftKvService kv;
     private final RaftLeaseService lease;
     private final RaftMaintenanceService maintenance;
@@ -63,7 +64,8 @@ public final class MemberServices {
         leaderRequests = new LeaderRequests(node, network, scheduler, config.requestMillis());
         links = new LinkMonitor(node, config.node(), network, state.members(), scheduler);
         commits = new CommitMonitor(node, config.node(), network, state.members(), scheduler);
-        kv = new RaftKvService(proposals, space.writes, reads, state);
+        compactions = new Compactions(proposals, state, network, scheduler, self);
+        kv = new RaftKvService(proposals, space.writes, reads, compactions, state);
         lease = new RaftLeaseService(proposals, space.writes, leaderRequests, state);
         maintenance = new RaftMaintenanceService(
                 proposals,
@@ -97,6 +99,10 @@ public final class MemberServices {
         links.check();
         commits.check();
         leaderRequests.retryUnanswered();
+    }
+
+    public Compactions compactions() {
+        return compactions;
     }
 
     public MemberSpace space() {

@@ -32,12 +32,15 @@ final class RaftKvService implements KvService {
     private final Proposals proposals;
     private final WriteAdmission writes;
     private final ReadThreads reads;
+    private final Compactions compactions;
     private final MvccStore store;
     private final Headers headers;
     private final RequestTimer timer;
     private final Authorization authorization;
 
-    RaftKvService(Proposals proposals, WriteAdmission writes, ReadThreads reads, MemberState state) {
+    RaftKvService(
+            Proposals proposals, WriteAdmission writes, ReadThreads reads, Compactions compactions, MemberState state) {
+        this.compactions = compactions;
         this.proposals = proposals;
         this.writes = writes;
         this.reads = reads;
@@ -190,8 +193,7 @@ final class RaftKvService implements KvService {
             RequestContext context, CompactionRequest request, ResponseCallback<CompactionResponse> callback) {
         EtcdError refusal = authorization.refusesAdministration(context);
         if (refusal == null) {
-            proposals.propose(
-                    context, Command.newBuilder().setCompaction(request).build(), callback);
+            compactions.propose(context, request, callback);
         } else {
             callback.fail(refusal);
         }
