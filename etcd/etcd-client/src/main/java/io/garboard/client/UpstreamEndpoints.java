@@ -19,6 +19,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -33,6 +34,8 @@ import org.slf4j.LoggerFactory;
 public final class UpstreamEndpoints {
 
     private static final Logger LOG = LoggerFactory.getLogger(UpstreamEndpoints.class);
+
+    private static final long GOAWAY_MILLIS = 1_000;
 
     private final List<ListenUrl> urls;
     private final UpstreamConfig config;
@@ -105,7 +108,7 @@ public final class UpstreamEndpoints {
 
     /** Ends all connections to an endpoint that does not answer any more, though they are open. */
     void abandon(int endpoint, String why) {
-        lanes.forEach(lane -> lane.loop.execute(() -> lane.abandon(endpoint, why)));
+        lanes.forEach(lane -> lane.loop.execute(() -> lane.retire(endpoint, why)));
     }
 
     /** Begins a call, on the event loop of the caller if it is on one. What nobody has seen is tried at the others. */
@@ -155,9 +158,7 @@ public final class UpstreamEndpoints {
 
     /** Ends all connections. */
     public void abandonAll(String why) {
-        for (int endpoint = 0; endpoint < urls.size(); endpoint++) {
-            abandon(endpoint, why);
-        }
+        lanes.forEach(lane -> lane.loop.execute(() -> lane.closeAll(why)));
     }
 
     /** The event loop of the caller, or any if it is on none. */
@@ -252,8 +253,25 @@ public final class UpstreamEndpoints {
             connections.forEach(all -> all.forEach(open -> open.endStreams(why)));
         }
 
-        void abandon(int endpoint, String why) {
-            List.copyOf(connections.get(endpoint)).forEach(open -> open.close(why));
+        /** A member that is stopping still answers what it has admitted. Its GOAWAY may be on its way, and brings a deadline of its own. */
+        void retire(int endpoint, String why) {
+            for (UpstreamConnection open : List.copyOf(connections.get(endpoint))) {
+                connections.get(endpoint).remove(open);
+                shownNames.remove(open);
+                open.endStreams(why);
+                var unused = loop.schedule(
+                        () -> {
+                            if (open.isUsable()) {
+                                open.close(why);
+                            }
+                        },
+                        GOAWAY_MILLIS,
+                        TimeUnit.MILLISECONDS);
+            }
+        }
+
+        void closeAll(String why) {
+            connections.forEach(all -> List.copyOf(all).forEach(open -> open.close(why)));
         }
     }
 
