@@ -6,6 +6,7 @@ import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
+import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.Server;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.ServiceRequestContext;
@@ -16,11 +17,7 @@ import io.garboard.proxy.http.HttpAnswers;
 import io.garboard.proxy.json.JsonEncoder;
 import io.garboard.proxy.tls.ReloadingTls;
 import io.garboard.proxy.transport.EventLoops;
-import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelOutboundHandlerAdapter;
-import io.netty.channel.ChannelPromise;
-import io.netty.handler.codec.http2.Http2ConnectionHandler;
-import io.netty.util.ReferenceCountUtil;
+import io.netty.channel.Channel;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,8 +28,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves the overview on the client and console URLs of a member that waits to start. On the client URLs it does so only over
- * HTTP/1.1, and closes every other connection without a response, so that gRPC clients never pick this member.
+ * Serves the overview on the client and console URLs of a member that waits to start. Other HTTP requests get 503. gRPC clients get no
+ * usable connection, so that they never pick this member.
  */
 public final class WaitingListeners implements AutoCloseable {
     /** Answered in protobuf on the client URLs, and in JSON on the console's. */
@@ -53,9 +50,10 @@ public final class WaitingListeners implements AutoCloseable {
             // A shared port would lose connections to this listener.
             listen(
                     config.reusePort() ? List.of() : config.clientUrls(),
-                    server -> server.childChannelPipelineCustomizer(pipeline -> pipeline.addFirst(new NoHttp2()))
+                    server -> server.childChannelPipelineCustomizer(pipeline -> pipeline.addFirst(new SettingsGate()))
                             .service(OVERVIEW, new AccessControl(this::answerCommand, config.access()))
-                            .serviceUnder("/", (ctx, request) -> disconnect(ctx)));
+                            .serviceUnder("/", (ctx, request) -> unavailable())
+                            .decorator(WaitingListeners::admit));
             listen(
                     config.consoleUrls(),
                     new ConsolePages((ctx, request, access) -> answerConsole(ctx, request), config)::install);
@@ -81,7 +79,7 @@ public final class WaitingListeners implements AutoCloseable {
 
     private HttpResponse answerCommand(ServiceRequestContext ctx, HttpRequest request) {
         if (request.headers().contains(HttpHeaderNames.ORIGIN)) {
-            return disconnect(ctx);
+            return unavailable();
         }
         return HttpResponse.of(overview.get()
                 .thenApply(message -> HttpResponse.of(HttpStatus.OK, MediaType.PROTOBUF, message.toByteArray())));
@@ -96,25 +94,20 @@ public final class WaitingListeners implements AutoCloseable {
                 .thenApply(message -> HttpResponse.of(HttpStatus.OK, MediaType.JSON_UTF_8, JsonEncoder.text(message))));
     }
 
-    private static HttpResponse disconnect(ServiceRequestContext ctx) {
-        var unused = Objects.requireNonNull(ctx.log().partial().channel()).close();
-        return HttpResponse.of(HttpStatus.SERVICE_UNAVAILABLE);
+    private static HttpResponse unavailable() {
+        return HttpAnswers.error(
+                HttpStatus.SERVICE_UNAVAILABLE, "This member is waiting to start. garboard status says why.");
     }
 
-    /** A gRPC client uses a connection once it has the server's SETTINGS frame, so that must not leave. */
-    private static final class NoHttp2 extends ChannelOutboundHandlerAdapter {
-        @Override
-        public void write(ChannelHandlerContext ctx, Object bytes, ChannelPromise promise) {
-            if (ctx.pipeline().get(Http2ConnectionHandler.class) == null) {
-                var unused = ctx.write(bytes, promise);
-            } else {
-                ReferenceCountUtil.release(bytes);
-                promise.trySuccess();
-                ctx.executor().execute(() -> {
-                    var unused = ctx.close();
-                });
-            }
+    private static HttpResponse admit(HttpService service, ServiceRequestContext ctx, HttpRequest request)
+            throws Exception {
+        Channel channel = Objects.requireNonNull(ctx.log().partial().channel());
+        SettingsGate gate = channel.pipeline().get(SettingsGate.class);
+        if (gate != null
+                && !request.headers().get(HttpHeaderNames.CONTENT_TYPE, "").startsWith("application/grpc")) {
+            gate.open();
         }
+        return service.serve(ctx, request);
     }
 
     public void reloadTls() {

@@ -1,0 +1,78 @@
+package io.garboard.proxy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.Empty;
+import io.garboard.config.ListenUrl;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.SocketException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+final class WaitingListenersTest {
+
+    private final int port = freePort();
+    private final WaitingListeners listeners = new WaitingListeners(
+            ProxyConfig.builder(RunningProxy.VERSIONS)
+                    .clientUrls(List.of(ListenUrl.parse("http://127.0.0.1:" + port)))
+                    .build(),
+            () -> CompletableFuture.completedFuture(Empty.getDefaultInstance()));
+
+    WaitingListenersTest() throws IOException {}
+
+    private static int freePort() throws IOException {
+        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            return socket.getLocalPort();
+        }
+    }
+
+    @AfterEach
+    void close() {
+        listeners.close();
+    }
+
+    @Test
+    void http1Gets503() throws Exception {
+        try (RawHttp1 client = new RawHttp1(port)) {
+            for (String path : List.of("/health", "/metrics", "/readyz", "/v3/kv/range")) {
+                client.send("GET " + path + " HTTP/1.1\r\nHost: localhost\r\n\r\n");
+                assertThat(client.readStatus()).as(path).isEqualTo("503");
+            }
+        }
+    }
+
+    /** As curl's over TLS. A request that the machine delays too long is taken for a gRPC client's silence. */
+    @Test
+    void http2Gets503() {
+        Eventually.isTrue("a 503", () -> {
+            try (RawHttp2 client = new RawHttp2(port)) {
+                client.get(1, "/health");
+                client.flush();
+                return "503"
+                        .contentEquals(client.decode(client.readUntil(RawHttp2.HEADERS))
+                                .status());
+            } catch (Exception e) {
+                return false;
+            }
+        });
+    }
+
+    @Test
+    void aGrpcClientGetsNoSettings() throws Exception {
+        try (RawHttp2 waiting = new RawHttp2(port)) {
+            assertThat(waiting.read()).isNull();
+            try (RawHttp2 eager = new RawHttp2(port)) {
+                eager.call(1, "/etcdserverpb.KV/Range");
+                eager.message(1, new byte[0], true);
+                eager.flush();
+                assertThat(eager.read()).isNull();
+            } catch (SocketException e) {
+                assertThat(e).hasMessageMatching("(?i).*(reset|broken pipe).*");
+            }
+        }
+    }
+}
