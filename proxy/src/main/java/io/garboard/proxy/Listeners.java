@@ -214,6 +214,8 @@ final class Listeners {
         if (connectionCheck != null) {
             connectionCheck.cancel(false);
         }
+        // The library would wait for each client to read its GOAWAY.
+        List.of(clients, observers, browsers).forEach(OpenConnections::closeAll);
         CompletableFuture.allOf(servers.stream().map(Server::stop).toArray(CompletableFuture<?>[]::new))
                 .join();
         servers.clear();

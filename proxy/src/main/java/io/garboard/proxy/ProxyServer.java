@@ -213,13 +213,15 @@ public final class ProxyServer {
     }
 
     /**
-     * Sends GOAWAY first, so that clients take their next calls to another member. Then {@link #drain drains}, and waits until the
-     * responses have left.
+     * Sends GOAWAY, so that clients take their next calls to another member, and ends the endless streams. Serves every other call
+     * that is running or on its way, and only then {@link #drain refuses} new ones.
      */
     public boolean shutDown(long timeoutMillis) throws InterruptedException {
         long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
         listeners.clients().goAway();
-        return drain(timeoutMillis) && listeners.clients().awaitSent(deadlineNanos);
+        calls.endStreams();
+        return listeners.clients().awaitSent(deadlineNanos)
+                && drain(Math.max(1, TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime())));
     }
 
     /** Closes all connections and listeners. Idempotent. */

@@ -9,6 +9,7 @@ import io.garboard.etcd.rpc.KVGrpc.KVFutureStub;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.PutResponse;
 import io.garboard.etcd.rpc.RangeRequest;
+import io.garboard.etcd.wire.WatchResponse;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
@@ -69,12 +70,7 @@ final class DrainTest {
             client.flush();
             client.decode(client.readUntil(RawHttp2.HEADERS));
 
-            FutureTask<Boolean> stopped = new FutureTask<>(() -> {
-                boolean drained = proxy.server.shutDown(90_000);
-                proxy.server.stop();
-                return drained;
-            });
-            new Thread(stopped).start();
+            FutureTask<Boolean> stopped = stop(proxy);
             long bytes = 0;
             RawHttp2.Frame frame = client.read();
             for (; frame.type() != RawHttp2.HEADERS; frame = client.read()) {
@@ -88,6 +84,72 @@ final class DrainTest {
             assertThat(client.decode(frame).get("grpc-status")).hasToString("0");
             assertThat(bytes).isGreaterThan(12_000_000);
             assertThat(stopped.get(90, SECONDS)).isTrue();
+        }
+    }
+
+    private static FutureTask<Boolean> stop(RunningProxy proxy) {
+        FutureTask<Boolean> stopped = new FutureTask<>(() -> {
+            boolean drained = proxy.server.shutDown(60_000);
+            proxy.server.stop();
+            return drained;
+        });
+        new Thread(stopped).start();
+        return stopped;
+    }
+
+    /** Stream 1 keeps the member from stopping before the client has read on. */
+    @Test
+    void requestsThatAreArrivingOrCrossTheFirstGoawayAreServed() throws Exception {
+        try (RunningProxy proxy = new RunningProxy();
+                RawHttp2 client = new RawHttp2(proxy.url().port())) {
+            client.call(1, "/etcdserverpb.KV/Put");
+            client.ping();
+            client.flush();
+            client.readUntil(RawHttp2.PING);
+            FutureTask<Boolean> stopped = stop(proxy);
+
+            assertThat(client.readUntil(RawHttp2.GOAWAY).payload().getInt()).isEqualTo(Integer.MAX_VALUE);
+            RawHttp2.Frame ping = client.readUntil(RawHttp2.PING);
+            client.call(3, "/etcdserverpb.KV/Put");
+            client.answerPing(ping);
+            assertThat(client.readUntil(RawHttp2.GOAWAY).payload().getInt()).isEqualTo(3);
+
+            for (int stream : new int[] {3, 1}) {
+                client.message(stream, PUT.toByteArray(), true);
+                client.flush();
+                client.decode(client.readUntil(RawHttp2.HEADERS));
+                assertThat(client.decode(client.readUntil(RawHttp2.HEADERS)).get("grpc-status"))
+                        .hasToString("0");
+            }
+            assertThat(stopped.get(90, SECONDS)).isTrue();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"closed window", "full socket", "JSON"})
+    void aWatcherThatDoesNotReadIsNotWaitedFor(String stall) throws Exception {
+        try (RunningProxy proxy = new RunningProxy();
+                RawHttp2 grpc = new RawHttp2(proxy.url().port());
+                RawHttp1 json = new RawHttp1(proxy.url().port())) {
+            if (stall.equals("JSON")) {
+                String create = "{\"create_request\":{\"key\":\"aw==\"}}";
+                json.send("POST /v3/watch HTTP/1.1\r\nHost: a\r\nContent-Length: " + create.length() + "\r\n\r\n"
+                        + create);
+            } else {
+                if (stall.equals("full socket")) {
+                    grpc.openWindows();
+                }
+                grpc.call(1, "/etcdserverpb.Watch/Watch");
+                grpc.flush();
+            }
+            Eventually.isTrue("it watches", () -> proxy.member.watch().streams.size() == 1);
+            var stream = proxy.member.watch().streams.get(0);
+            stream.push(WatchResponse.newBuilder()
+                    .setCancelReason("x".repeat(20 << 20))
+                    .build());
+            Eventually.isTrue("the response is on its way", () -> stream.waiting() == 0);
+
+            assertThat(stop(proxy).get(90, SECONDS)).as("drained in time").isTrue();
         }
     }
 

@@ -3,7 +3,6 @@ package io.garboard.proxy;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.api.Timeout;
 import com.google.protobuf.ByteString;
 import io.garboard.etcd.rpc.KVGrpc.KVFutureStub;
 import io.garboard.etcd.rpc.PutRequest;
@@ -14,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -180,7 +180,10 @@ final class StalledClientTest {
     private static void beginUpload(RawHttp2 client) throws IOException {
         client.call(1, "/etcdserverpb.KV/Put");
         client.frame(
-                RawHttp2.DATA, 0, 1, ByteBuffer.allocate(16_000).putInt(1, 1_000_000).array());
+                RawHttp2.DATA,
+                0,
+                1,
+                ByteBuffer.allocate(16_000).putInt(1, 1_000_000).array());
         client.flush();
     }
 

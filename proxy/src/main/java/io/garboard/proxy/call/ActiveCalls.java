@@ -34,6 +34,7 @@ public final class ActiveCalls {
     private final Set<StreamExchange<?, ?>> streams = ConcurrentHashMap.newKeySet();
     private volatile @Nullable CompletableFuture<Void> idle;
     private volatile boolean stopping;
+    private volatile boolean refusing;
 
     /** @param warnNanos from which duration on a unary call is logged; 0 for never */
     public ActiveCalls(Member member, GrpcMetrics metrics, long warnNanos) {
@@ -55,7 +56,7 @@ public final class ActiveCalls {
     // ---- who is let in ----
 
     /**
-     * Asks of a call what etcd asks, in etcd's order: the member is not stopping, may serve it as a learner, understands
+     * Asks of a call what etcd asks, in etcd's order: the member has not stopped, may serve it as a learner, understands
      * the client's version header, and knows a leader if the client insists on one.
      *
      * @return null admits the call
@@ -63,7 +64,7 @@ public final class ActiveCalls {
     @Nullable
     Status refusal(boolean stream, boolean servedByLearner, Exchange.Transport<?> client) {
         EtcdError refused = null;
-        if (stopping) {
+        if (refusing) {
             refused = EtcdError.STOPPED;
         } else if (!servedByLearner && member.isLearner()) {
             refused = EtcdError.NOT_SUPPORTED_FOR_LEARNER;
@@ -164,11 +165,11 @@ public final class ActiveCalls {
         return metrics.resources();
     }
 
-    /** Adds a stream, or ends it at once if the member stops. */
+    /** Adds a stream. An endless one ends at once if the member stops. */
     void add(StreamExchange<?, ?> stream) {
         streams.add(stream);
         if (stopping) {
-            stream.end(EtcdError.STOPPED);
+            stream.memberStops();
         }
     }
 
@@ -192,10 +193,16 @@ public final class ActiveCalls {
         streams.forEach(StreamExchange::checkFailover);
     }
 
-    /** Refuses new calls and ends the endless streams; completes when the last unary call has been answered. */
-    public CompletableFuture<Void> drain() {
+    /** The first step of a stop: ends the endless streams, also those that come later. Other calls are still served. */
+    public void endStreams() {
         stopping = true;
         streams.forEach(StreamExchange::memberStops);
+    }
+
+    /** Refuses new calls and ends the endless streams; completes when the last unary call has been answered. */
+    public CompletableFuture<Void> drain() {
+        refusing = true;
+        endStreams();
         CompletableFuture<Void> future = new CompletableFuture<>();
         idle = future;
         if (unaryUnderWay() <= 0) {

@@ -92,6 +92,9 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
 
         /** Ends the call, once. */
         void end(Status status);
+
+        /** After {@link #end}: resets the stream, unless the client has taken all of it. */
+        default void discardUnsent() {}
     }
 
     /**

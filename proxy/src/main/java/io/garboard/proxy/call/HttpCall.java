@@ -1,6 +1,5 @@
 package io.garboard.proxy.call;
 
-import org.jspecify.annotations.Nullable;
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
 import io.garboard.core.error.EtcdError;
@@ -12,6 +11,7 @@ import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.EventLoop;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One call over HTTP, whatever its messages look like on the way. They are read as they are asked for, and one that is
@@ -235,7 +235,11 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
         }
         delivering = true;
         try {
-            while (wanted > 0 && !closed && !halfClosed && (upload == null || upload.admitted) && (takeNext() || readOn())) {
+            while (wanted > 0
+                    && !closed
+                    && !halfClosed
+                    && (upload == null || upload.admitted)
+                    && (takeNext() || readOn())) {
                 // There may be more in what is here.
             }
         } catch (Throwable e) {
@@ -295,6 +299,11 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
     public final void end(Status status) {
         close();
         stream.end(status);
+    }
+
+    @Override
+    public final void discardUnsent() {
+        stream.discardUnsent();
     }
 
     @Override

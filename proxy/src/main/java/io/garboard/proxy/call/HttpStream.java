@@ -70,4 +70,7 @@ public interface HttpStream {
 
     /** In place of {@link #end}: there is nobody to be told. */
     void abort(Throwable cause);
+
+    /** After {@link #end}: resets the stream, unless the client has taken all of it. */
+    void discardUnsent();
 }

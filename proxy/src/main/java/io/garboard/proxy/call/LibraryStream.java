@@ -19,6 +19,7 @@ public final class LibraryStream implements HttpStream, Subscriber<HttpObject> {
 
     private final HttpRequest request;
     private final EventLoop eventLoop;
+    private final ClientConnection connection;
     private final CallResponse response;
     private @Nullable Listener listener;
     private @Nullable Subscription body;
@@ -34,6 +35,7 @@ public final class LibraryStream implements HttpStream, Subscriber<HttpObject> {
             EventLoop eventLoop) {
         this.request = request;
         this.eventLoop = eventLoop;
+        this.connection = connection;
         this.response = hasOneMessage
                 ? new CallResponse.Whole(framing)
                 : new CallResponse.Streamed(
@@ -131,5 +133,13 @@ public final class LibraryStream implements HttpStream, Subscriber<HttpObject> {
     @Override
     public void abort(Throwable cause) {
         response.abort(cause);
+    }
+
+    @Override
+    public void discardUnsent() {
+        // The library cannot take back a write that is stuck.
+        if (!response.http().whenComplete().isDone()) {
+            connection.close();
+        }
     }
 }

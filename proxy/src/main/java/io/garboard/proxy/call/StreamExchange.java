@@ -4,6 +4,7 @@ import com.google.protobuf.MessageLite;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
@@ -12,6 +13,9 @@ import java.util.function.Consumer;
  * a leader and there has been none for too long.
  */
 public abstract class StreamExchange<I extends MessageLite, O extends MessageLite> extends Exchange<I, O> {
+
+    /** A stop does not wait for a watcher that does not read. It resumes on another member. */
+    private static final long DISCARD_MILLIS = 500;
 
     private final boolean unary;
     private final boolean requiresLeader;
@@ -101,6 +105,8 @@ public abstract class StreamExchange<I extends MessageLite, O extends MessageLit
     final void memberStops() {
         if (!isFinite()) {
             end(EtcdError.STOPPED);
+            var unused =
+                    transport.eventLoop().schedule(transport::discardUnsent, DISCARD_MILLIS, TimeUnit.MILLISECONDS);
         }
     }
 

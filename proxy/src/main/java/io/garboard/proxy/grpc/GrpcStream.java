@@ -275,4 +275,15 @@ final class GrpcStream implements HttpStream {
             message = null;
         }
     }
+
+    /** etcd's client resumes a watch after this error. */
+    @Override
+    public void discardUnsent() {
+        if (stream.state() != Http2Stream.State.CLOSED) {
+            var unused = http2.resetStream(ctx, stream.id(), Http2Error.INTERNAL_ERROR.code(), ctx.newPromise());
+            // The library would wait until the frame is written.
+            http2.closeStream(stream, ctx.newSucceededFuture());
+            http2.flush(ctx);
+        }
+    }
 }

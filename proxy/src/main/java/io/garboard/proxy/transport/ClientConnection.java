@@ -86,6 +86,15 @@ public final class ClientConnection implements AnswerRoom {
         return outbound == null ? 0 : outbound.totalPendingWriteBytes();
     }
 
+    /** Closes the connection without waiting for the client. */
+    public void close() {
+        Channel connected = channel;
+        ConnectionGuard guard = connected == null ? null : connected.pipeline().get(ConnectionGuard.class);
+        if (guard != null) {
+            guard.close();
+        }
+    }
+
     /** Streams close one by one, and the capacity they free must not start the remaining calls. */
     void closing() {
         closing = true;
@@ -204,7 +213,8 @@ public final class ClientConnection implements AnswerRoom {
 
     private boolean hasRoom(boolean isLong) {
         long waitingBytes = waitingBytes(isLong);
-        return admits(waitingBytes < maxBytes && (!all.isFullOfResponses() || (!isLong && waitingBytes < LOW_WATER_BYTES)));
+        return admits(
+                waitingBytes < maxBytes && (!all.isFullOfResponses() || (!isLong && waitingBytes < LOW_WATER_BYTES)));
     }
 
     /** The buffered response bytes that count against a long or a short read. */

@@ -1,9 +1,7 @@
 package io.garboard.proxy.transport;
 
-import io.netty.handler.codec.http2.Http2ConnectionAdapter;
 import io.garboard.proxy.Keepalive;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelConfig;
 import io.netty.channel.ChannelDuplexHandler;
@@ -14,6 +12,7 @@ import io.netty.channel.ChannelPromise;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.ChannelOutputShutdownEvent;
 import io.netty.handler.codec.http2.Http2Connection;
+import io.netty.handler.codec.http2.Http2ConnectionAdapter;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
@@ -75,6 +74,9 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
 
     /** Null before the other side has spoken HTTP/2. Written by the event loop. */
     private volatile @Nullable OpenStreams streams;
+
+    /** Likewise. */
+    private volatile @Nullable GoAway goAway;
 
     private @Nullable SilenceMonitor silence;
     private @Nullable BandwidthPings bandwidthPings;
@@ -220,6 +222,9 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
         if (tls != null) {
             tls.setCloseNotifyFlushTimeoutMillis(FAREWELL_MILLIS);
         }
+        if (goAway != null && !closing && channel.isActive()) {
+            goAway.finish();
+        }
         if (ctx == null) {
             var unused = channel.close();
         } else {
@@ -227,23 +232,36 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
         }
     }
 
-    /** Tells an HTTP/2 client to start no more calls here. Those that it has started go on. */
+    /** Any thread. */
+    void closeLater() {
+        channel.eventLoop().execute(() -> close());
+    }
+
+    /** Tells an HTTP/2 client to start no more calls here. A connection that is still in its handshakes is closed. */
     void goAway() {
         channel.eventLoop().execute(() -> {
-            ChannelHandlerContext ctx = channel.pipeline().context(Http2ConnectionHandler.class);
-            if (ctx != null && !closing && ctx.handler() instanceof Http2ConnectionHandler http2) {
-                int last = http2.connection().remote().lastStreamCreated();
-                var unused =
-                        http2.goAway(ctx, last, Http2Error.NO_ERROR.code(), Unpooled.EMPTY_BUFFER, ctx.newPromise());
-                ctx.flush();
+            if (goAway != null && !closing) {
+                goAway.announce();
+            } else if (!established) {
+                close();
             }
         });
     }
 
-    /** Whether a call is open, or its response has not reached the socket. */
+    boolean isStopping() {
+        return connections.isStopping();
+    }
+
+    /** After {@link #goAway()}: whether a call may still be on its way. */
+    boolean expectsCalls() {
+        GoAway sent = goAway;
+        return sent != null && !sent.isFinal();
+    }
+
+    /** Whether a call is open. It stays so until its response has reached the socket. */
     boolean isSending() {
         OpenStreams open = streams;
-        return (open != null && !open.isNone()) || http1Requests > 0 || ClientConnection.socketQueueBytes(channel) > 0;
+        return (open != null && !open.isNone()) || http1Requests > 0;
     }
 
     /** Called about once a second. */
@@ -346,6 +364,8 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
         connection.addListener(open);
         connection.addListener(new CloseAfterError());
         streams = open;
+        GoAway farewell = new GoAway(above, http2);
+        goAway = farewell;
         bandwidthPings = new BandwidthPings(channel.eventLoop(), () -> {
             if (!closing && channel.isActive()) {
                 var unused = http2.encoder().writePing(above, true, BandwidthPings.PAYLOAD, above.newPromise());
@@ -358,7 +378,7 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
         stalls.watch(open, flow);
         Http2FrameListener served =
                 rules.service().serve(http2, channel, http2.decoder().frameListener());
-        http2.decoder().frameListener(new FrameWatch(served, http2, pings, open, () -> established = true));
+        http2.decoder().frameListener(new FrameWatch(served, http2, pings, open, farewell, () -> established = true));
         if (rules.keepalive().intervalMillis() > 0) {
             silence = new SilenceMonitor(ctx, http2, rules.keepalive(), this::heardNanos, this::close);
             silence.start();

@@ -1,14 +1,14 @@
 package io.garboard.proxy.transport;
 
-import java.util.function.BiPredicate;
-import java.util.Set;
-import java.util.List;
-import java.util.LinkedHashSet;
 import com.linecorp.armeria.common.stream.ClosedStreamException;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2RemoteFlowController;
 import io.netty.handler.codec.http2.Http2Stream;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BiPredicate;
 
 /**
  * Names the failure of what was still to be written when a stream was closed. The HTTP library takes any failure to write

@@ -29,6 +29,7 @@ final class FrameWatch extends Http2FrameListenerDecorator {
     private final Http2ConnectionHandler http2;
     private final PingPolicy pings;
     private final OpenStreams streams;
+    private final GoAway goAway;
     private final Runnable established;
     private int settings;
     /** Streams that were refused since the client last took something off the line. */
@@ -42,11 +43,13 @@ final class FrameWatch extends Http2FrameListenerDecorator {
             Http2ConnectionHandler http2,
             PingPolicy pings,
             OpenStreams streams,
+            GoAway goAway,
             Runnable established) {
         super(watched);
         this.http2 = http2;
         this.pings = pings;
         this.streams = streams;
+        this.goAway = goAway;
         this.established = established;
         disableLibraryLimit();
     }
@@ -115,6 +118,12 @@ final class FrameWatch extends Http2FrameListenerDecorator {
         } else {
             super.onPingRead(ctx, data);
         }
+    }
+
+    @Override
+    public void onPingAckRead(ChannelHandlerContext ctx, long data) throws Http2Exception {
+        goAway.pingAcknowledged(data);
+        super.onPingAckRead(ctx, data);
     }
 
     /** In the words that gRPC clients understand: they double the time between their pings. */

@@ -13,6 +13,7 @@ import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpStatusClass;
+import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.util.ReferenceCountUtil;
 import org.slf4j.Logger;
@@ -108,6 +109,10 @@ final class Http1Guard extends ChannelDuplexHandler {
     /** An answer that could not be written does not count: the connection is at its end. */
     @Override
     public void write(ChannelHandlerContext ctx, Object msg, ChannelPromise promise) throws Exception {
+        if (msg instanceof HttpResponse response && connection.isStopping()) {
+            // HTTP/1.1's GOAWAY.
+            HttpUtil.setKeepAlive(response, false);
+        }
         if (endsAnswer(msg)) {
             promise.addListener(written -> count(written.isSuccess() ? -1 : 0));
         }

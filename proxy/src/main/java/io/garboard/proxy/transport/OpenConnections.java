@@ -34,6 +34,9 @@ public final class OpenConnections {
     /** Closing a socket that the client still writes to discards what the kernel has not sent. gRPC clients close first. */
     private static final long LINGER_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    /** For a client to acknowledge GOAWAY. One that is frozen never does. */
+    private static final long ACKNOWLEDGE_NANOS = TimeUnit.SECONDS.toNanos(2);
+
     private static final int FEW = 64;
     private static final int RESERVED_PER_SOURCE = 8;
 
@@ -55,6 +58,7 @@ public final class OpenConnections {
     private final AtomicInteger evicted = new AtomicInteger();
     private volatile int reachedLimit;
     private volatile boolean stopping;
+    private volatile long stoppingNanos;
 
     /** Guarded by this. */
     private long nextLogNanos = System.nanoTime();
@@ -198,22 +202,37 @@ public final class OpenConnections {
 
     /** Sends GOAWAY, and closes new connections from now on, so that clients turn to another member. */
     public void goAway() {
+        stoppingNanos = System.nanoTime();
         stopping = true;
         open.forEach(ConnectionGuard::goAway);
     }
 
-    /** After {@link #goAway}: waits until the open calls' responses have left. Returns false if the deadline came first. */
+    boolean isStopping() {
+        return stopping;
+    }
+
+    /** Closes every connection, without waiting for its client. */
+    public void closeAll() {
+        stopping = true;
+        open.forEach(ConnectionGuard::closeLater);
+    }
+
+    /** After {@link #goAway}: waits until no call is on its way, and the responses have left. Returns false if the deadline came first. */
     public boolean awaitSent(long deadlineNanos) throws InterruptedException {
         Set<ConnectionGuard> wereSending = new HashSet<>();
         long sendingNanos = System.nanoTime();
         while (true) {
+            // Before the open calls are looked at, since each call precedes its client's acknowledgement.
+            boolean expectsCalls = System.nanoTime() - stoppingNanos < ACKNOWLEDGE_NANOS
+                    && open.stream().anyMatch(ConnectionGuard::expectsCalls);
             List<ConnectionGuard> sending =
                     open.stream().filter(ConnectionGuard::isSending).toList();
             wereSending.addAll(sending);
             wereSending.retainAll(open);
             long nowNanos = System.nanoTime();
             sendingNanos = sending.isEmpty() ? sendingNanos : nowNanos;
-            if (wereSending.isEmpty() || nowNanos - sendingNanos >= LINGER_NANOS || nowNanos - deadlineNanos >= 0) {
+            boolean isQuiet = wereSending.isEmpty() || nowNanos - sendingNanos >= LINGER_NANOS;
+            if ((isQuiet && !expectsCalls) || nowNanos - deadlineNanos >= 0) {
                 return sending.isEmpty();
             }
             Thread.sleep(POLL_MILLIS);

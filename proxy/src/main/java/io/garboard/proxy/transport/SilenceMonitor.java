@@ -29,7 +29,11 @@ final class SilenceMonitor {
     private @Nullable Future<?> next;
 
     SilenceMonitor(
-            ChannelHandlerContext ctx, Http2ConnectionHandler http2, Keepalive keepalive, LongSupplier lastHeardNanos, Runnable close) {
+            ChannelHandlerContext ctx,
+            Http2ConnectionHandler http2,
+            Keepalive keepalive,
+            LongSupplier lastHeardNanos,
+            Runnable close) {
         this.close = close;
         this.ctx = ctx;
         this.http2 = http2;

@@ -107,7 +107,8 @@ public final class FakeKv implements KvService {
             java.util.function.Supplier<RangeResponse> read) {
         if (context.isEnded()) {
             callback.fail(EtcdError.REQUEST_CANCELED);
-        } else if (context.room().isFree(!request.getRangeEnd().isEmpty(), () -> read(context, request, callback, read))) {
+        } else if (context.room()
+                .isFree(!request.getRangeEnd().isEmpty(), () -> read(context, request, callback, read))) {
             reads.incrementAndGet();
             answer(callback, read);
         }

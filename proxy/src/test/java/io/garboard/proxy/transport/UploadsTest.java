@@ -127,7 +127,8 @@ final class UploadsTest {
 
     @Test
     void slowSendersDoNotDelayAFastOneHoweverManyTheyAre() {
-        List<Put> slow = Stream.generate(() -> new Put(connection(), MIB)).limit(50).toList();
+        List<Put> slow =
+                Stream.generate(() -> new Put(connection(), MIB)).limit(50).toList();
         slow.forEach(put -> put.fillWindowIn(650));
         assertThat(slow).filteredOn(put -> put.admitted).hasSize(8);
 
@@ -140,7 +141,9 @@ final class UploadsTest {
             put.end();
             runLoop();
         }
-        assertThat(new Put(fast, MIB).admitted).as("it shows its speed each time").isFalse();
+        assertThat(new Put(fast, MIB).admitted)
+                .as("it shows its speed each time")
+                .isFalse();
 
         slow.get(0).end();
         runLoop();

@@ -25,6 +25,8 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,6 +36,7 @@ public final class MemberAssembly implements ServerAssembly {
 
     private static final Logger LOG = LoggerFactory.getLogger(MemberAssembly.class);
     private static final long DRAIN_MILLIS = 10_000;
+    private static final long HAND_OVER_MILLIS = 2_000;
     private static final long READY_PAUSE_MILLIS = 1_000;
     private static final long ASK_MILLIS = 10_000;
 
@@ -250,6 +253,15 @@ public final class MemberAssembly implements ServerAssembly {
             }
         }
 
+        /** First, so that a SIGKILL during a long drain costs no election. */
+        private void handOver() throws InterruptedException {
+            try {
+                member.handOver().get(HAND_OVER_MILLIS, TimeUnit.MILLISECONDS);
+            } catch (ExecutionException | TimeoutException e) {
+                LOG.warn("the leadership was not transferred within {} ms", HAND_OVER_MILLIS);
+            }
+        }
+
         @Override
         public void close() {
             health.close();
@@ -257,6 +269,7 @@ public final class MemberAssembly implements ServerAssembly {
                 managed.close();
             }
             try {
+                handOver();
                 if (!proxy.shutDown(DRAIN_MILLIS)) {
                     LOG.warn("some requests were not answered within {} ms", DRAIN_MILLIS);
                 }
