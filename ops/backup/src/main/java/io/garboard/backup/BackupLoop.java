@@ -44,8 +44,12 @@ final class BackupLoop implements AutoCloseable {
         if (isFailing()) {
             return false;
         }
-        poller.wake();
+        wake();
         return true;
+    }
+
+    void wake() {
+        poller.wake();
     }
 
     boolean isFailing() {

@@ -129,13 +129,14 @@ public final class BackupTask implements AutoCloseable {
         }
     }
 
-    /** As {@link PendingChanges#save}. A step that is failing is not waited for. */
+    /** As {@link PendingChanges#save}. A store that is failing is not waited for. */
     public PendingChanges.State save(long revision) {
         if (!member.service().isChosen(config.member())) {
             return PendingChanges.State.NOT_WRITER;
         }
         if (spool.timeline() == null) {
-            return follows.hurry() ? PendingChanges.State.READING : PendingChanges.State.SETTLED;
+            // A new writer first lists the store.
+            return follows.hurry() ? PendingChanges.State.AWAITING_STORE : PendingChanges.State.SETTLED;
         }
         long captured = spool.capturedRevision();
         if (captured == ChangeSpool.NO_POSITION) {
@@ -144,10 +145,12 @@ public final class BackupTask implements AutoCloseable {
         }
         if (captured < revision) {
             capture.request(revision);
-            return captures.hurry() ? PendingChanges.State.READING : PendingChanges.State.SETTLED;
+            // Even after a failure, which may only have been a change of leader.
+            captures.wake();
+            return PendingChanges.State.READING;
         }
         return spool.waitingBytes() > 0 && savedRevision() < revision && uploads.hurry()
-                ? PendingChanges.State.UPLOADING
+                ? PendingChanges.State.AWAITING_STORE
                 : PendingChanges.State.SETTLED;
     }
 

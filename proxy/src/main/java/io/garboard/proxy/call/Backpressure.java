@@ -25,14 +25,14 @@ final class Backpressure {
 
     /** Charges request bytes until {@link #release}; false if they exceed the limit. */
     boolean retain(long bytes) {
-        boolean fits = connection.hold(bytes);
+        boolean fits = connection.retain(bytes);
         retainedBytes += fits ? bytes : 0;
         return fits;
     }
 
     void release() {
         if (retainedBytes > 0) {
-            connection.release(retainedBytes);
+            connection.releaseRetained(retainedBytes);
         }
     }
 }

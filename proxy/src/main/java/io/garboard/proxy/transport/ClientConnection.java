@@ -52,6 +52,9 @@ public final class ClientConnection implements AnswerRoom {
     private volatile boolean closed;
 
     private long requestBytes;
+
+    /** The part of those that belongs to calls which wait long, as for a lock. */
+    private long retainedBytes;
     /** Received for streams that have not asked for their next request. */
     private long unreadBytes;
     /** Responses queued for the event loop. */
@@ -181,6 +184,19 @@ public final class ClientConnection implements AnswerRoom {
         requestBytes = sum;
         report();
         return true;
+    }
+
+    /** As {@link #hold}, for a whole request that its call keeps. */
+    public boolean retain(long bytes) {
+        boolean fits = hold(bytes);
+        retainedBytes += fits ? bytes : 0;
+        return fits;
+    }
+
+    /** Undoes {@link #retain}. */
+    public void releaseRetained(long bytes) {
+        retainedBytes -= bytes;
+        release(bytes);
     }
 
     /** Whether another upload may wait here, with what its window lets it send. */
@@ -315,9 +331,10 @@ public final class ClientConnection implements AnswerRoom {
         return unsentBytes + socketQueueBytes(channel);
     }
 
-    /** Whether much memory waits for the rest of requests. Queued ones wait for the member instead. */
+    /** Whether much memory waits for the client to send or read on. Queued and retained requests wait for the member instead. */
     boolean owesRequests() {
-        return uploads.isAnyArriving() || (calls.isEmpty() && requestBytes + unreadBytes >= LOW_WATER_BYTES);
+        long owedBytes = (calls.isEmpty() ? requestBytes - retainedBytes : 0) + (responseBytes() > 0 ? unreadBytes : 0);
+        return uploads.isAnyArriving() || owedBytes >= LOW_WATER_BYTES;
     }
 
     /** Any thread. */

@@ -268,7 +268,7 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
     void check() {
         channel.eventLoop().execute(() -> {
             if (!closing) {
-                stalls.check(System.nanoTime());
+                stalls.check(System.nanoTime(), isStopping());
             }
         });
     }

@@ -9,7 +9,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes memory back from a client that has stopped reading or sending, when others need it. It first ends the calls that hold the
+ * Takes memory back from a client that has stopped reading or sending, when others need it or the member stops. It first ends the calls that hold the
  * memory. It closes the connection only later, so that a client that merely pauses keeps its watches. Confined to the event loop.
  */
 final class StallMonitor {
@@ -63,7 +63,7 @@ final class StallMonitor {
     }
 
     /** Called about once a second. Time in which this side did not read is not counted against the client. */
-    void check(long nowNanos) {
+    void check(long nowNanos, boolean stopping) {
         // Checks pile up behind a blocked event loop.
         if (nowNanos - checkedNanos < CHECK_NANOS_MIN) {
             return;
@@ -73,35 +73,36 @@ final class StallMonitor {
         if (!reader.isHoldingBack() || ClientConnection.hasSocketBacklog(channel)) {
             unreadChecks = sentBytes < STALLED_BYTES && client.responseBytes() >= STALLED_BYTES ? unreadChecks + 1 : 0;
             unfinishedChecks = receivedBytes < STALLED_BYTES && client.owesRequests() ? unfinishedChecks + 1 : 0;
-            relieve();
+            relieve(stopping);
         }
         // Afterwards, since what a reset discards counts as sent.
         sentBytes = 0;
         receivedBytes = 0;
     }
 
-    private void relieve() {
-        boolean isShort = all.isFullOfResponses() || all.isFullOfRequests();
+    private void relieve(boolean stopping) {
         long heldBytes = client.heldBytes();
-        int ended = 0;
+        int ended = resetResponses();
         if (client.uploads.keepsOthersWaiting() && unfinishedChecks >= CHECKS_TO_RESET) {
             ended += client.uploads.evict();
-        } else if ((isShort && unreadChecks >= CHECKS_TO_CLOSE)
-                || (all.isFullOfRequests() && unfinishedChecks >= CHECKS_TO_CLOSE)) {
-            LOG.warn(
-                    "closing connection to stalled client {}: {} bytes are buffered",
-                    channel.remoteAddress(),
-                    heldBytes);
-            close.run();
-            return;
         }
-        ended += resetResponses();
         if (ended > 0) {
             LOG.warn(
                     "ended {} calls of stalled client {}, whose memory others need: {} bytes were buffered",
                     ended,
                     channel.remoteAddress(),
                     heldBytes);
+        }
+        boolean needsRequests = stopping || all.isFullOfRequests();
+        // Unread responses also hold up the client's queued requests.
+        boolean needsResponses = needsRequests || all.isFullOfResponses();
+        if ((needsResponses && unreadChecks >= CHECKS_TO_CLOSE && client.responseBytes() >= STALLED_BYTES)
+                || (needsRequests && unfinishedChecks >= CHECKS_TO_CLOSE && client.owesRequests())) {
+            LOG.warn(
+                    "closing connection to stalled client {}: {} bytes are buffered",
+                    channel.remoteAddress(),
+                    client.heldBytes());
+            close.run();
         }
     }
 
@@ -110,10 +111,9 @@ final class StallMonitor {
         if (open == null || responses == null) {
             return 0;
         }
-        List<Http2Stream> stalled = responses.checkLarge((stream, blockedChecks) ->
-                // A watch gets as long as its connection.
-                Math.max(blockedChecks, unreadChecks)
-                        >= (stream.state().remoteSideOpen() ? CHECKS_TO_CLOSE : CHECKS_TO_RESET));
+        // A slow reader may refill its window only every few seconds. A watch gets as long as its connection.
+        List<Http2Stream> stalled = responses.checkLarge((stream, blockedChecks) -> blockedChecks >= CHECKS_TO_CLOSE
+                || unreadChecks >= (stream.state().remoteSideOpen() ? CHECKS_TO_CLOSE : CHECKS_TO_RESET));
         if (!all.isFullOfResponses()) {
             return 0;
         }

@@ -63,6 +63,9 @@ public final class Uploads {
         /** Null unless it is admitted. */
         private @Nullable Reservations memory;
 
+        /** Whether all of it came while it waited, so that it cannot stall. */
+        private boolean whole;
+
         Upload(int sizeBytes, Sender sender) {
             this.sizeBytes = sizeBytes;
             this.sender = sender;
@@ -80,8 +83,10 @@ public final class Uploads {
 
         /** While it waits: so much of it has come in so long. */
         void received(long bytes, long nanos) {
-            if (!fast && bytes >= Math.min(sizeBytes, WINDOW_BYTES) && nanos <= FAST_NANOS && waiting.contains(this)) {
-                fast = true;
+            whole = bytes >= sizeBytes;
+            boolean filledQuickly = bytes >= Math.min(sizeBytes, WINDOW_BYTES) && nanos <= FAST_NANOS;
+            if ((whole || filledQuickly) && waiting.contains(this)) {
+                fast |= filledQuickly;
                 advance();
             }
         }
@@ -148,7 +153,7 @@ public final class Uploads {
                 leaveQueues();
                 break;
             }
-            next.memory = reserve(next.sizeBytes);
+            next.memory = reserve(next.sizeBytes, fast || next.whole);
             if (next.memory == null) {
                 break;
             }
@@ -162,11 +167,11 @@ public final class Uploads {
         connection.report();
     }
 
-    private @Nullable Reservations reserve(int sizeBytes) {
+    private @Nullable Reservations reserve(int sizeBytes, boolean mayPass) {
         if (all.uploads.tryTake(connection, sizeBytes)) {
             return all.uploads;
         }
-        return fast && all.fastUploads.tryTake(connection, sizeBytes) ? all.fastUploads : null;
+        return mayPass && all.fastUploads.tryTake(connection, sizeBytes) ? all.fastUploads : null;
     }
 
     private void leaveQueues() {

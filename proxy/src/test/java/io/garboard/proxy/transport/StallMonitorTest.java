@@ -15,6 +15,7 @@ final class StallMonitorTest {
     private final BufferedBytes all = new BufferedBytes(2 * MIB);
     private final ClientConnection client = new ClientConnection(Runnable::run, all, 2 * MIB);
     private boolean closed;
+    private boolean stopping;
     private final StallMonitor monitor = new StallMonitor(
             channel, client, all, new PacedReader(channel, client, Turns.of(channel.eventLoop())), () -> closed = true);
     private long nowNanos = System.nanoTime();
@@ -23,7 +24,7 @@ final class StallMonitorTest {
         for (int i = 0; i < seconds; i++) {
             monitor.sent(bytesPerSecond);
             nowNanos += TimeUnit.SECONDS.toNanos(1);
-            monitor.check(nowNanos);
+            monitor.check(nowNanos, stopping);
         }
     }
 
@@ -58,11 +59,28 @@ final class StallMonitorTest {
     }
 
     @Test
+    void aStopDoesNotWaitForAClientThatHasLongBeenFrozen() {
+        client.unsent(MIB);
+        pass(8, 0);
+        stopping = true;
+        pass(1, 0);
+        assertThat(closed).isTrue();
+    }
+
+    @Test
+    void requestsThatWaitForLocksOweNothing() {
+        assertThat(client.retain(MIB)).isTrue();
+        all.countRequests(2 * MIB);
+        pass(600, 0);
+        assertThat(closed).isFalse();
+    }
+
+    @Test
     void checksThatPiledUpBehindABlockedEventLoopCountAsOne() {
         client.unsent(3 * MIB);
         nowNanos += TimeUnit.SECONDS.toNanos(60);
         for (int i = 0; i < 60; i++) {
-            monitor.check(nowNanos++);
+            monitor.check(nowNanos++, false);
         }
         assertThat(closed).isFalse();
     }

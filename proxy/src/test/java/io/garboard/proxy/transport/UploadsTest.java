@@ -145,6 +145,12 @@ final class UploadsTest {
                 .as("it shows its speed each time")
                 .isFalse();
 
+        Put small = new Put(connection(), 100_000);
+        small.slot.uploading(100_000, 5_000_000_000L);
+        assertThat(small.admitted)
+                .as("one that is whole passes, however long it took")
+                .isTrue();
+
         slow.get(0).end();
         runLoop();
         assertThat(slow.get(8).admitted).as("the slow ones keep their order").isTrue();

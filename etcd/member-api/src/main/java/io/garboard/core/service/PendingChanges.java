@@ -9,8 +9,8 @@ public interface PendingChanges {
         NOT_WRITER,
         /** They are only in the key space. */
         READING,
-        /** They are spooled on this member's disk. */
-        UPLOADING,
+        /** The next step is the backup store's. */
+        AWAITING_STORE,
         /** They are stored, or waiting would not help. */
         SETTLED
     }

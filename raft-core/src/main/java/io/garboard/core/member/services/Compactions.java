@@ -33,8 +33,8 @@ public final class Compactions {
     /** Leaves time for the compaction within etcdctl's five seconds. */
     private static final long WAIT_MILLIS = 3_000;
 
-    /** Changes that are spooled are only lost if the writer changes too, so a slow store gets less. */
-    private static final long UPLOAD_MILLIS = 1_000;
+    /** Of that time, for a store that may be down. */
+    private static final long STORE_MILLIS = 1_000;
 
     private static final long POLL_MILLIS = 20;
 
@@ -120,16 +120,16 @@ public final class Compactions {
         poll(revision, scheduler.nanoTime(), 0, isWriter);
     }
 
-    private void poll(long revision, long beganNanos, long uploadMillis, Consumer<Boolean> isWriter) {
+    private void poll(long revision, long beganNanos, long storeMillis, Consumer<Boolean> isWriter) {
         PendingChanges changes = pending;
         PendingChanges.State now = changes == null ? PendingChanges.State.NOT_WRITER : changes.save(revision);
-        boolean isUploading = now == PendingChanges.State.UPLOADING;
-        if ((isUploading || now == PendingChanges.State.READING)
-                && uploadMillis < UPLOAD_MILLIS
+        boolean awaitsStore = now == PendingChanges.State.AWAITING_STORE;
+        if ((awaitsStore || now == PendingChanges.State.READING)
+                && storeMillis < STORE_MILLIS
                 && scheduler.nanoTime() - beganNanos < WAIT_MILLIS * 1_000_000) {
             scheduler.after(
                     POLL_MILLIS,
-                    () -> poll(revision, beganNanos, uploadMillis + (isUploading ? POLL_MILLIS : 0), isWriter));
+                    () -> poll(revision, beganNanos, storeMillis + (awaitsStore ? POLL_MILLIS : 0), isWriter));
         } else {
             isWriter.accept(now != PendingChanges.State.NOT_WRITER);
         }
