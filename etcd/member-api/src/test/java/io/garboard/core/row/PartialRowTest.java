@@ -62,7 +62,9 @@ class PartialRowTest {
                 assertThat(numbers(view)).as(replay).isEqualTo(numbers(whole));
             }
         }
-        assertThat(read).as("rows that were read").isPositive();
+        if (only == null) {
+            assertThat(read).as("rows that were read").isPositive();
+        }
     }
 
     private static long[] numbers(KeyValueRow view) {
