@@ -142,6 +142,34 @@ class BackupTest {
         }
     }
 
+    /** No capture is due by itself. */
+    @Test
+    void aCompactionAtTheCurrentRevisionLeavesNoGapAndNeedsNoStore() throws Exception {
+        Path store = directory.resolve("store");
+        Files.writeString(config(), "store: {type: directory, path: " + store + "}\nchanges: 1h\n");
+        try (ServerProcess server = ServerProcess.launch(KIND, flag());
+                EtcdClient client = server.connect()) {
+            Tool.GARBOARD.output("backup", "now", "--endpoints", server.endpoint());
+            long overwritten = put(client, "key", 0);
+            int hash = hash(client, overwritten);
+            compact(client, put(client, "key", 0));
+            awaitSaved(overwritten + 1);
+            isBack(overwritten, hash, "--to-revision", Long.toString(overwritten));
+
+            Files.move(store, directory.resolve("unmounted"));
+            compact(client, put(client, "key", 0));
+            long last = put(client, "key", 0);
+            compact(client, last);
+            Files.move(directory.resolve("unmounted"), store);
+            awaitSaved(last);
+            assertThat(server.log()).doesNotContain("are not in the backups");
+        }
+    }
+
+    private static void compact(EtcdClient client, long revision) {
+        client.kv().compact(CompactionRequest.newBuilder().setRevision(revision).build());
+    }
+
     /** Its revisions are others of the same numbers, and its name is the same. */
     @Test
     void aClusterThatWasSetBackGoesOnInTheSameStore() throws Exception {
