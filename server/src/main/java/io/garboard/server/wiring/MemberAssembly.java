@@ -96,6 +96,7 @@ public final class MemberAssembly implements ServerAssembly {
             throws StartException, InterruptedException {
         ServerConfig config = starter.config();
         KubernetesPrefixes kubernetes = config.core().kubernetes();
+        starter.host().checkNetwork();
         KeyServiceCatalog keyServices = EncryptionWiring.keyServices(config.encryptionConfig(), config.pluginDir());
         EncryptionConfig encryptionConfig = EncryptionWiring.read(config.encryptionConfig(), keyServices, kubernetes);
         BackupWiring backup = BackupWiring.open(config.backupConfig(), config.pluginDir());

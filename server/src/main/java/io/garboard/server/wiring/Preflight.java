@@ -25,10 +25,12 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Tries what could fail the start after an import or a backend conversion, before either changes the data: a failed start is
- * followed by the old image or flags, which need the old data. The backend and its options are tried by making the copy.
+ * followed by the old image or flags, which need the old data. The backend and its options are tried by making the copy. Every other
+ * start tries its ports and TLS files, so that one that fails on them has not bootstrapped a cluster.
  */
 final class Preflight {
     private static final WalIdentity ANY_MEMBER = new WalIdentity(1, 1);
@@ -41,14 +43,32 @@ final class Preflight {
             var unused = member(config);
             checkEncryption(config);
             BackupWiring.open(config.backupConfig(), config.pluginDir()).close();
-            config.proxy().generateCertificates();
-            ProxyConfig api = config.proxy().api();
-            PeerConfig peers = config.proxy().peers(ANY_MEMBER);
-            checkTls(api, peers);
-            checkListeners(api, peers);
+            checkNetwork(config, true);
         } catch (StartException | IOException | IllegalArgumentException e) {
             throw new IOException(e.getMessage() + UNCHANGED, e);
         }
+    }
+
+    /** @param loadsTls whether the TLS files are parsed, which needs the network library, and not only looked for */
+    static void checkNetwork(ServerConfig config, boolean loadsTls) throws IOException {
+        config.proxy().generateCertificates();
+        ProxyConfig api = config.proxy().api();
+        PeerConfig peers = config.proxy().peers(ANY_MEMBER);
+        List<TlsFile> files = TlsFile.of(config);
+        try {
+            if (loadsTls || !files.stream().map(TlsFile::path).allMatch(Files::isReadable)) {
+                checkTls(api, peers);
+            }
+        } catch (IOException e) {
+            String text = String.valueOf(e.getMessage());
+            String flags = files.stream()
+                    .filter(file -> text.contains(file.path().toString()))
+                    .map(TlsFile::flag)
+                    .distinct()
+                    .collect(Collectors.joining(", "));
+            throw flags.isEmpty() ? e : new IOException(flags + ": " + text, e);
+        }
+        checkListeners(api, peers);
     }
 
     /** @param inUseBytes of the copy that is about to replace the data */
@@ -93,11 +113,11 @@ final class Preflight {
     private static void checkListeners(ProxyConfig api, PeerConfig peers) throws IOException {
         List<ServerSocketChannel> bound = new ArrayList<>();
         try {
-            bind(peers.listenUrls(), peers.reusePort(), bound);
-            bind(api.metricsUrls(), false, bound);
-            bind(api.clientUrls(), api.reusePort(), bound);
-            bind(api.httpUrls(), api.reusePort(), bound);
-            bind(api.consoleUrls(), false, bound);
+            bind("--listen-peer-urls", peers.listenUrls(), peers.reusePort(), bound);
+            bind("--listen-metrics-urls", api.metricsUrls(), false, bound);
+            bind("--listen-client-urls", api.clientUrls(), api.reusePort(), bound);
+            bind("--listen-client-http-urls", api.httpUrls(), api.reusePort(), bound);
+            bind("--console-listen-url", api.consoleUrls(), false, bound);
         } finally {
             for (ServerSocketChannel socket : bound) {
                 socket.close();
@@ -105,7 +125,7 @@ final class Preflight {
         }
     }
 
-    private static void bind(List<ListenUrl> urls, boolean reusePort, List<ServerSocketChannel> bound)
+    private static void bind(String flag, List<ListenUrl> urls, boolean reusePort, List<ServerSocketChannel> bound)
             throws IOException {
         // URLs of one flag may share an address.
         Set<InetSocketAddress> addresses = new HashSet<>();
@@ -122,7 +142,7 @@ final class Preflight {
                     socket.bind(new InetSocketAddress(url.host(), url.port()));
                 }
             } catch (IOException | IllegalArgumentException e) {
-                throw new IOException("cannot listen on " + url + ": " + e.getMessage(), e);
+                throw new IOException(flag + ": cannot listen on " + url + ": " + e.getMessage(), e);
             }
         }
     }

@@ -2,6 +2,7 @@ package io.garboard.server.wiring;
 
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.Engines;
+import io.garboard.core.startup.DirState;
 import io.garboard.core.startup.EngineConversion;
 import io.garboard.core.startup.StartFlags;
 import io.garboard.core.startup.Startup;
@@ -41,6 +42,7 @@ final class ServerHost implements Startup.Host {
     private final Startup startup;
     private final HealthWiring health;
     private @Nullable DataDirectory data;
+    private boolean checked;
 
     ServerHost(ServerConfig config, WarmUp warmUp) throws ConfigException {
         this.config = config;
@@ -91,6 +93,25 @@ final class ServerHost implements Startup.Host {
             throw new StartException(
                     e instanceof FileSystemException ? "cannot use data directory " + dir.root() + ": " + text : text,
                     e);
+        }
+    }
+
+    /** After {@link #prepare}: fails on a port or a TLS file before the start records a member list. */
+    void checkNetwork() throws StartException, InterruptedException {
+        // After a long import or conversion, this process holds some of the ports itself.
+        if (checked) {
+            return;
+        }
+        try {
+            boolean bootstraps = DirState.inspect(dir).identity() == null
+                    || config.core().cluster().forceNew();
+            boolean loadsTls = bootstraps && !TlsFile.of(config).isEmpty();
+            if (loadsTls) {
+                warmUp.await();
+            }
+            Preflight.checkNetwork(config, loadsTls);
+        } catch (IOException | IllegalArgumentException e) {
+            throw new StartException(ErrorText.of(e), e);
         }
     }
 
@@ -146,6 +167,7 @@ final class ServerHost implements Startup.Host {
         }
         try (StartTimeoutExtension systemd = new StartTimeoutExtension(System.getenv("NOTIFY_SOCKET"))) {
             Preflight.check(config);
+            checked = true;
             try (StartupProbes probes = new StartupProbes(config.proxy().api(), activity, null)) {
                 health.activity(activity);
                 change.run();

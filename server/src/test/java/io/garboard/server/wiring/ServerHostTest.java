@@ -7,6 +7,7 @@ import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.Engines;
 import io.garboard.core.datadir.Name;
 import io.garboard.core.member.bootstrap.LogBootstrap;
+import io.garboard.core.startup.DirState;
 import io.garboard.core.startup.StartFlags;
 import io.garboard.core.startup.Startup;
 import io.garboard.core.wal.FileDisk;
@@ -96,6 +97,36 @@ class ServerHostTest {
 
         prepare("--backend=sqlite");
         assertThat(EngineMarker.owner(storage)).contains("sqlite");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "--listen-peer-urls=TAKEN | --listen-peer-urls: cannot listen",
+                "--listen-client-urls=TAKEN | --listen-client-urls: cannot listen",
+                "--listen-client-http-urls=TAKEN | --listen-client-http-urls: cannot listen",
+                "--listen-metrics-urls=TAKEN | --listen-metrics-urls: cannot listen",
+                "--console-listen-url=TAKEN | --console-listen-url: cannot listen",
+                "--cert-file=DIR/missing --key-file=DIR/junk | --cert-file: ",
+                "--cert-file=DIR/junk --key-file=DIR/junk | --cert-file, --key-file: ",
+                "--peer-cert-file=DIR/junk --peer-key-file=DIR/junk --peer-trusted-ca-file=DIR/missing | --peer-trusted-ca-file: "
+            })
+    void aFirstStartThatFailsNamesItsFlagAndBootstrapsNothing(String flags, String error) throws Exception {
+        Files.writeString(directory.resolve("junk"), "junk");
+        try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getByAddress(new byte[] {127, 0, 0, 1}))) {
+            ServerConfig config = config(flags.replace("TAKEN", "http://127.0.0.1:" + taken.getLocalPort())
+                    .replace("DIR", directory.toString())
+                    .split(" "));
+            MemberAssembly assembly = MemberAssembly.warmingUp(false);
+            var prepared = assembly.prepare(config);
+            try (DataDirectory data = prepared.data()) {
+                assertThatThrownBy(() ->
+                                assembly.start(config, data, prepared.backend(), (reason, cause) -> {}, reason -> {}))
+                        .hasMessageStartingWith(error.strip());
+                assertThat(DirState.inspect(data.dir()).identity()).isNull();
+            }
+        }
     }
 
     @Test
