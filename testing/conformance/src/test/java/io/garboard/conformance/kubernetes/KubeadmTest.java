@@ -70,6 +70,13 @@ class KubeadmTest {
         checkThatItServes(manifest("v1.34.0", directory), directory);
     }
 
+    @Test
+    void ourPatchLetsAStartTakeLong(@TempDir Path directory) throws Exception {
+        Path patches = Binaries.repositoryRoot().resolve("examples/kubernetes/kubeadm-patches");
+        assertThat(manifest("v1.34.0", directory, "patches: {directory: " + patches + "}"))
+                .containsPattern("startupProbe:\\s+failureThreshold: 1000000\\s+httpGet:");
+    }
+
     private static String recorded() throws IOException {
         try (InputStream text =
                 Objects.requireNonNull(KubeadmTest.class.getResourceAsStream("/kubeadm-before-1.34.txt"))) {
@@ -120,16 +127,17 @@ class KubeadmTest {
         }
     }
 
-    private static String manifest(String kubernetes, Path directory) throws IOException, InterruptedException {
+    private static String manifest(String kubernetes, Path directory, String... initSettings)
+            throws IOException, InterruptedException {
         assumeThat(Binaries.isInstalled("kubeadm")).as("kubeadm is on the PATH").isTrue();
-        Path config =
-                Files.writeString(directory.resolve("kubeadm.yaml"), """
+        Path config = Files.writeString(directory.resolve("kubeadm.yaml"), """
                 apiVersion: kubeadm.k8s.io/v1beta4
                 kind: InitConfiguration
                 localAPIEndpoint:
                   advertiseAddress: %1$s
                 nodeRegistration:
                   name: node1
+                %4$s
                 ---
                 apiVersion: kubeadm.k8s.io/v1beta4
                 kind: ClusterConfiguration
@@ -138,7 +146,8 @@ class KubeadmTest {
                 etcd:
                   local:
                     dataDir: %3$s/data
-                """.formatted(ADDRESS, kubernetes, directory));
+                """.formatted(
+                        ADDRESS, kubernetes, directory, String.join("\n", initSettings)));
         for (String certificate : List.of("ca", "server", "peer", "healthcheck-client")) {
             kubeadm(directory, "init", "phase", "certs", "etcd-" + certificate, "--config", config.toString());
         }
