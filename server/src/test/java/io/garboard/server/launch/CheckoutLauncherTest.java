@@ -36,6 +36,7 @@ class CheckoutLauncherTest {
     @BeforeEach
     void createCheckout() throws IOException {
         write("bin/garboard", Files.readString(Path.of("../bin/garboard")));
+        write("bin/checkout.sh", Files.readString(Path.of("../bin/checkout.sh")));
         write("server/target/garboard/garboard.jar", "");
         write("jdk/release", "JAVA_VERSION=\"21\"\n");
         write("jdk/bin/java", JAVA);

@@ -1,0 +1,105 @@
+# What bin/garboard needs only in a checkout of the sources: the build, and a class archive. It is sourced, and shares its variables.
+# shellcheck shell=sh disable=SC2154
+
+# --- Build --------------------------------------------------------------------------------------------------------
+
+is_stale() {
+  [ -f "$jar" ] || return 0
+  [ -f "$root/pom.xml" ] || return 1
+  case $module in
+    bench) set -- "$root/testing/bench" "$root/etcd/etcd-api" "$root/pom.xml" ;;
+    *) set -- "$root" -path "$root/*bench" -prune -o -path "$root/testing/conformance" -prune -o ;;
+  esac
+  newer=$(find "$@" -name target -prune -o -name test -prune -o -name .git -prune -o \
+    \( -path '*/src/main/*' -type f -o -name pom.xml \) -newer "$jar" -print 2>/dev/null | head -n 1)
+  [ -n "$newer" ]
+}
+
+build() {
+  # Another launcher may have built it meanwhile.
+  is_stale || return 0
+  command -v mvn >/dev/null 2>&1 || fail "not built yet, and there is no mvn to build with: install Maven 3.8.6 or newer"
+  command -v "$home/bin/javac" >/dev/null 2>&1 || fail "not built yet, and $home is no JDK: it has no javac"
+  mkdir -p "${dist%/*}"
+  log=${dist%/*}/build.log
+  echo "garboard: building, which takes a minute or two the first time (log: $log)" >&2
+  revision=$(git -C "$root" rev-parse --short HEAD 2>/dev/null || echo unknown)
+  # The archive of another build would only be refused.
+  rm -rf "$dist/cache"
+  {
+    status=0
+    JAVA_HOME=$home mvn -B -Dstyle.color=never -f "$root/pom.xml" -Dmaven.test.skip=true -Dgarboard.revision="$revision" \
+      -pl ":$module" -am package 2>&1 || status=$?
+    echo "mvn exit code: $status"
+  } | tee "$log" | sed -u -n 's/^\[INFO\] Building Garboard :: \([^ ]*\) .*\(\[[0-9]*\/[0-9]*\]\)$/garboard:   \2 \1/p' >&2
+  if ! tail -n 1 "$log" | grep -q 'mvn exit code: 0$'; then
+    grep -E '^\[ERROR\]' "$log" | head -n 20 >&2 || true
+    fail "the build failed: $log"
+  fi
+  # Maven leaves a jar alone whose content did not change.
+  touch "$jar"
+}
+
+# locked FILE COMMAND...: other launchers wait meanwhile, on systems that have flock.
+locked() {
+  lock=$1
+  shift
+  if command -v flock >/dev/null 2>&1; then
+    { flock 9 || true; "$@" 9>&-; } 9>"$lock"
+  else
+    "$@"
+  fi
+}
+
+build_if_stale() {
+  is_stale || return 0
+  # One lock for all, since both build the modules that they share.
+  mkdir -p "$root/server/target"
+  locked "$root/server/target/build.lock" build
+}
+
+# --- Class archive ------------------------------------------------------------------------------------------------
+
+# A start from an archive of loaded classes takes less than half the time. It is made once for each Java and each build,
+# by starting a server that stops as soon as it is ready. Everything works without it.
+add_archive() {
+  # Java 17 crashes when a class comes from such an archive while an agent or a flight recording looks at all that are loaded.
+  if [ "$version" -lt 24 ]; then
+    case ${GARBOARD_JAVA_OPTS:-}${JAVA_TOOL_OPTIONS:-}${JDK_JAVA_OPTIONS:-}${_JAVA_OPTIONS:-} in *agent* | *FlightRecording*) return 0 ;; esac
+  fi
+  # Sizes and times of the jars and of the JVM: what the JVM itself compares.
+  # shellcheck disable=SC2012
+  build_id=$(ls -lLn "$jar" "$dist/lib" "$home/lib/modules" 2>/dev/null | cksum | cut -d ' ' -f 1)
+  cache=${GARBOARD_CACHE_DIR:-$dist/cache}
+  if [ "$version" -ge 25 ]; then
+    archive=$cache/classes-$version-$build_id.aot
+    use="-XX:AOTCache=$archive -Xlog:aot=off -Xlog:cds=off"
+    # Without the rehearsal's profiles of methods: with them the second compiler begins sooner, and with what a start uses
+    # rather than with what serving does.
+    make="-XX:AOTCacheOutput=$archive.$$ -Xlog:aot*=off -Xlog:cds*=off"
+    make="$make -XX:+IgnoreUnrecognizedVMOptions -XX:+UnlockDiagnosticVMOptions -XX:-AOTRecordTraining"
+  else
+    archive=$cache/classes-$version-$build_id.jsa
+    use="-XX:SharedArchiveFile=$archive -Xlog:cds=off -Xlog:cds+dynamic=off"
+    make="-XX:ArchiveClassesAtExit=$archive.$$ -Xlog:cds=off -Xlog:cds+dynamic=off"
+  fi
+  if [ ! -f "$archive" ]; then
+    # shellcheck disable=SC2015
+    mkdir -p "$cache" 2>/dev/null && [ -w "$cache" ] && locked "$archive.lock" make_archive || return 0
+  fi
+  case "$archive" in *[[:space:]]*) return 0 ;; esac
+  options="$options $use"
+}
+
+make_archive() {
+  [ ! -f "$archive" ] || return 0
+  echo "garboard: preparing fast starts for this Java (once)" >&2
+  rehearsal=$(mktemp -d "${TMPDIR:-/tmp}/garboard-rehearsal.XXXXXX") || return 1
+  # The JVM leaves its notes behind, as large as the archive, if it does not get to the end.
+  trap 'rm -rf "$rehearsal" "$archive.$$" "$archive.$$.config"' EXIT
+  # shellcheck disable=SC2086
+  "$java" $options $make ${GARBOARD_JAVA_OPTS:-} -jar "$jar" rehearse "$rehearsal" >"$rehearsal/log" 2>&1 </dev/null || true
+  rm -rf "$rehearsal" "$archive.$$.config"
+  trap - EXIT
+  [ -f "$archive.$$" ] && mv -f "$archive.$$" "$archive"
+}
