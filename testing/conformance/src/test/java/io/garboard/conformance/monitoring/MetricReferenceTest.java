@@ -1,0 +1,101 @@
+package io.garboard.conformance.monitoring;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.garboard.conformance.harness.Binaries;
+import io.garboard.conformance.harness.ClusterProcesses;
+import io.garboard.conformance.harness.EncryptionFiles;
+import io.garboard.conformance.harness.Etcdctl;
+import io.garboard.conformance.harness.ServerKind;
+import io.garboard.conformance.harness.ServerProcess;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Generates {@code docs/metrics.md} from what servers with every feature export, and fails if that page lacks a metric. */
+@Tag("conformance")
+class MetricReferenceTest {
+
+    private static final String UPDATE =
+            "mvn -Pconformance -pl :conformance -am verify -Dtest=MetricReferenceTest -Dsurefire.failIfNoSpecifiedTests=false -Dupdate";
+
+    private static final String HEAD = """
+            # Metric reference
+
+            <!-- Generated from running servers: %s -->
+
+            These are the metrics of members with TLS, encryption, backups and self-management, and of `garboard proxy`. A metric of a feature that is off is absent, and
+            a few others appear only after their first event. [Monitoring](monitoring.md#metrics) says how to collect them, and which to watch.
+
+            | Metric | Type | Meaning |
+            |---|---|---|
+            """.formatted(UPDATE);
+
+    private static final Pattern FAMILY = Pattern.compile("(?m)^# HELP (\\S+) (.*)\n# TYPE \\1 (\\w+)$");
+    private static final Pattern ROW = Pattern.compile("(?m)^\\| `(\\w+)` .*$");
+
+    private final Map<String, String> served = new TreeMap<>();
+
+    @Test
+    void thePageHasEveryMetric(@TempDir Path directory) throws Exception {
+        EncryptionFiles keys = new EncryptionFiles(directory);
+        keys.configure(List.of("/registry/secrets/"));
+        Path store = Files.createDirectory(directory.resolve("store"));
+        Path backups =
+                Files.writeString(directory.resolve("backup.yaml"), "store: {type: directory, path: " + store + "}");
+        try (ClusterProcesses cluster = ClusterProcesses.launchWithHttpsBeside(
+                        List.of(ServerKind.GARBOARD_LMDB, ServerKind.GARBOARD_SQLITE),
+                        keys.flag(),
+                        "--backup-config=" + backups,
+                        "--metrics=extensive",
+                        "--self-managed",
+                        "--auto-tls");
+                ServerProcess proxy = ServerProcess.launch(ServerKind.PROXY, keys.flag())) {
+            cluster.awaitBackup();
+            for (ServerProcess server : List.of(proxy, cluster.member(1), cluster.member(2))) {
+                new Etcdctl(server.endpoint()).insist("put", "/registry/secrets/a/b", "c");
+                scrape(server);
+            }
+        }
+        assertThat(served).hasSizeGreaterThan(150);
+
+        Path file = Binaries.repositoryRoot().resolve("docs/metrics.md");
+        Map<String, String> listed = new TreeMap<>();
+        ROW.matcher(Files.exists(file) ? Files.readString(file) : "")
+                .results()
+                .forEach(row -> listed.put(row.group(1), row.group()));
+        if (System.getProperty("update") != null) {
+            // A released metric is never removed, even if this run has not seen it.
+            listed.putAll(served);
+            Files.writeString(file, HEAD + String.join("\n", listed.values()) + "\n");
+        }
+        assertThat(listed.values()).as("update it with: " + UPDATE).containsAll(served.values());
+    }
+
+    private void scrape(ServerProcess server) throws Exception {
+        String text = HttpClient.newBuilder()
+                .version(HttpClient.Version.HTTP_1_1)
+                .build()
+                .send(
+                        HttpRequest.newBuilder(URI.create(server.endpoint() + "/metrics"))
+                                .build(),
+                        BodyHandlers.ofString())
+                .body();
+        FAMILY.matcher(text)
+                .results()
+                .forEach(family -> served.put(
+                        family.group(1),
+                        "| `" + family.group(1) + "` | " + family.group(3) + " | "
+                                + family.group(2).replace("|", "\\|") + " |"));
+    }
+}
