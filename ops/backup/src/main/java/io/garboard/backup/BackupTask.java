@@ -243,6 +243,11 @@ public final class BackupTask implements AutoCloseable {
         return timeline().isPresent() ? timelines.rivals() : 0;
     }
 
+    /** The timeline of a copy of this cluster that writes to the store too; empty if there is none, or if another member saves. Any thread. */
+    public String liveRival() {
+        return timeline().isPresent() ? timelines.liveRival() : "";
+    }
+
     /** What waits for the store. Any thread. */
     public long waitingBytes() {
         return spool.waitingBytes();

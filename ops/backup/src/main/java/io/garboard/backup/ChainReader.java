@@ -24,10 +24,10 @@ public final class ChainReader {
      *
      * @param neededKeys the key encryption keys that its values need
      */
-    public record Result(RestorePlan plan, EncryptionState encryption, List<String> neededKeys) {
+    public record Result(RestorePlan plan, EncryptionState encryption, List<String> neededKeys, int savedVoters) {
 
-        static Result of(RestorePlan plan, EncryptionState encryption) throws IOException {
-            return new Result(plan, encryption, RestoredEncryption.neededKeys(encryption));
+        static Result of(RestorePlan plan, EncryptionState encryption, int savedVoters) throws IOException {
+            return new Result(plan, encryption, RestoredEncryption.neededKeys(encryption), savedVoters);
         }
     }
 
@@ -86,7 +86,7 @@ public final class ChainReader {
             for (String warning : restore.warnings()) {
                 done = done.warning(warning);
             }
-            return Result.of(done, restore.restoredEncryption());
+            return Result.of(done, restore.restoredEncryption(), restore.savedVoters());
         }
     }
 
@@ -141,7 +141,7 @@ public final class ChainReader {
                 }
             }
         }
-        return Result.of(plan, RestoredEncryption.merge(List.copyOf(states), plan.revision()));
+        return Result.of(plan, RestoredEncryption.merge(List.copyOf(states), plan.revision()), 0);
     }
 
     /** Restores into an empty engine, decrypts every value, and hashes the result as if compacted at a revision. */

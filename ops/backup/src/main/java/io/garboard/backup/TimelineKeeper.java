@@ -9,10 +9,12 @@ import java.time.InstantSource;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,6 +48,11 @@ final class TimelineKeeper {
 
     private volatile List<String> lastRivals = List.of();
 
+    /** The newest file of each rival at the last audit. */
+    private Map<String, BackupFile> rivalEnds = Map.of();
+
+    private volatile String liveRival = "";
+
     TimelineKeeper(
             SavedMember member,
             ChangeSpool spool,
@@ -78,6 +85,11 @@ final class TimelineKeeper {
     /** How many histories of other clusters the last audit found. Any thread. */
     int rivals() {
         return lastRivals.size();
+    }
+
+    /** The timeline of a cluster that has an ancestor in common with this one, and wrote between the last two audits; empty if none. Any thread. */
+    String liveRival() {
+        return liveRival;
     }
 
     /** Whether to wait rather than start an unmarked timeline, which would cost a second full backup. */
@@ -114,6 +126,8 @@ final class TimelineKeeper {
 
     private Timeline start() throws IOException, InterruptedException {
         spool.end();
+        rivalEnds = Map.of();
+        liveRival = "";
         Catalog listed = RecentBackups.list(
                 store,
                 member.service().canMark() ? member.ownTimelines() : List.of(),
@@ -216,5 +230,20 @@ final class TimelineKeeper {
                     rivals);
         }
         lastRivals = rivals;
+        noticeLiveRival(catalog, timeline.id(), rivals);
+    }
+
+    /** One late upload is a deposed leader's, so a rival must have advanced. */
+    private void noticeLiveRival(Catalog catalog, String own, List<String> rivals) {
+        Map<String, BackupFile> before = rivalEnds;
+        rivalEnds = rivals.stream().collect(Collectors.toMap(rival -> rival, rival -> catalog.history(rival)
+                .last()));
+        Ancestry ancestry = catalog.ancestry(own);
+        liveRival = rivals.stream()
+                .filter(rival -> before.containsKey(rival) && !before.get(rival).equals(rivalEnds.get(rival)))
+                .filter(rival ->
+                        catalog.ancestry(rival).limits().keySet().stream().anyMatch(ancestry::includes))
+                .findFirst()
+                .orElse("");
     }
 }

@@ -37,10 +37,12 @@ final class Handshake {
 
     private final PeerConfig config;
     private final PeerHandler handler;
+    private final ForeignCallers foreign;
 
     private final LogDeduplicator told = new LogDeduplicator();
 
-    Handshake(PeerConfig config, PeerHandler handler) {
+    Handshake(PeerConfig config, PeerHandler handler, ForeignCallers foreign) {
+        this.foreign = foreign;
         this.config = config;
         this.handler = handler;
     }
@@ -81,15 +83,17 @@ final class Handshake {
             return new Refusal(HttpStatus.BAD_REQUEST, "sender, receiver or cluster is missing");
         }
         if (cluster != config.clusterId()) {
-            return failed("cluster ID mismatch: " + Long.toHexString(cluster) + " (this is "
-                    + Long.toHexString(config.clusterId()) + ")");
+            return foreign(
+                    from,
+                    "cluster ID mismatch: " + Long.toHexString(cluster) + " (this is "
+                            + Long.toHexString(config.clusterId()) + ")");
         }
         if (origin(headers).conflictsWith(handler.origin())) {
-            return failed(OTHER_HISTORY);
+            return foreign(from, OTHER_HISTORY);
         }
         if (handler.isRemoved(from)) {
             if (handler.isForcedOut(from)) {
-                return failed(FORCED_OUT);
+                return foreign(from, FORCED_OUT);
             }
             return new Refusal(HttpStatus.GONE, REMOVED);
         }
@@ -113,6 +117,11 @@ final class Handshake {
 
     static HistoryOrigin origin(HttpHeaders headers) {
         return HistoryOrigin.parse(headers.get(PeerProtocol.ORIGIN));
+    }
+
+    private Refusal foreign(long from, String reason) {
+        foreign.refused("member " + Long.toHexString(from) + ": " + reason);
+        return failed(reason);
     }
 
     private static Refusal failed(String reason) {

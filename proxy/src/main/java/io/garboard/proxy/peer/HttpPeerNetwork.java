@@ -49,6 +49,7 @@ public final class HttpPeerNetwork implements PeerNetwork {
     private final PeerUrlFlags flags;
     private final PeerMetrics metrics;
     private final PeerClients clients;
+    private final ForeignCallers foreign = new ForeignCallers();
     private final ExecutorService blocking;
     private final ScheduledExecutorService timer;
     private @Nullable PeerListeners listeners;
@@ -114,7 +115,7 @@ public final class HttpPeerNetwork implements PeerNetwork {
                 blocking,
                 new SplittableRandom());
         PeerLinks links = new PeerLinks(context);
-        PeerServices services = new PeerServices(context, links, status);
+        PeerServices services = new PeerServices(context, links, status, foreign);
         // On the thread that sends, so that a reply needs no other.
         PeerListeners opened = new PeerListeners(config, tls, clients.loop().parent(), blocking, services::install);
         listeners = opened;
@@ -194,6 +195,11 @@ public final class HttpPeerNetwork implements PeerNetwork {
         Running now = running;
         PeerLink link = now == null ? null : now.links().find(memberId);
         return link == null ? Optional.empty() : link.recentError();
+    }
+
+    /** The member of another cluster or history that was turned away in the last moments, and why. */
+    public Optional<String> foreignCaller() {
+        return foreign.recent();
     }
 
     /** Why a member is not reached; empty if it is, or if that was not tried yet. */

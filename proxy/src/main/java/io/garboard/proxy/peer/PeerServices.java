@@ -32,10 +32,11 @@ final class PeerServices {
     private final Handshake handshake;
     private final StreamService streams;
 
-    PeerServices(PeerContext context, PeerLinks links, Supplier<@Nullable ManagedStatus> status) {
+    PeerServices(
+            PeerContext context, PeerLinks links, Supplier<@Nullable ManagedStatus> status, ForeignCallers foreign) {
         this.context = context;
         this.status = status;
-        this.handshake = new Handshake(context.config(), context.handler());
+        this.handshake = new Handshake(context.config(), context.handler(), foreign);
         this.streams = new StreamService(context, handshake, links);
     }
 

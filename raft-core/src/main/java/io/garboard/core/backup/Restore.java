@@ -100,6 +100,8 @@ public final class Restore {
     /** Of the first part: the member has to finish any later compaction. */
     private ByteString finishedCompaction = ByteString.EMPTY;
 
+    private int savedVoters;
+
     /**
      * A restore of these.
      *
@@ -262,8 +264,14 @@ public final class Restore {
         return isWhole[0];
     }
 
+    /** Of the cluster that was saved, once {@link #into} has read it. */
+    public int savedVoters() {
+        return savedVoters;
+    }
+
     private void noteMeta(SavedState part) throws IOException {
         EncryptionState state = part.encryption();
+        savedVoters = part.voters();
         if (encryption.isEmpty()) {
             finishedCompaction = ByteString.copyFrom(part.meta(FINISHED_COMPACTION));
         }

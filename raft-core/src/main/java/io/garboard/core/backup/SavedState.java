@@ -247,6 +247,15 @@ public final class SavedState implements Closeable {
                 .getBytes(UTF_8));
     }
 
+    /** How many members vote; 0 if the list is unreadable, since a restore does not need it. */
+    public int voters() {
+        try {
+            return (int) members().stream().filter(member -> !member.learner()).count();
+        } catch (IOException | IllegalArgumentException e) {
+            return 0;
+        }
+    }
+
     /** The backups that the state descends from. */
     public BackupLineage lineage() throws IOException {
         return BackupLineage.parseFrom(meta(LineageStore.ROW_KEY));

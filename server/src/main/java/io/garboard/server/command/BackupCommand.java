@@ -22,6 +22,7 @@ import io.garboard.server.config.ConfigException;
 import io.garboard.server.logging.ErrorText;
 import io.garboard.server.plugin.OtherProviders;
 import io.garboard.server.wiring.BackupRestoration;
+import io.garboard.server.wiring.Restoration;
 import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -293,6 +294,7 @@ final class BackupCommand {
                 result = BackupRestoration.run(member.config(), store, plan, bump, progress::left);
             }
             report(output, result);
+            Restoration.splitWarning(member.config(), result.savedVoters()).ifPresent(output::warn);
             needed.warning(bump).ifPresent(output::warn);
             long restored = plan.revision() + bump;
             output.result(

@@ -4,7 +4,9 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.garboard.client.MemberClient;
 import io.garboard.console.health.ProblemCode;
 import io.garboard.console.overview.Overviews;
+import io.garboard.console.overview.Splits;
 import io.garboard.console.wire.ConsoleGrpc;
+import io.garboard.console.wire.Finding;
 import io.garboard.console.wire.MemberOverview;
 import io.garboard.console.wire.OverviewResponse;
 import io.garboard.proxy.WaitingListeners;
@@ -18,6 +20,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -50,7 +53,10 @@ final class StatusCommand implements Callable<Integer> {
         Map<String, String> failures = askAll(endpoints, true);
         if (answers.isEmpty()) {
             output.json(new StatusReport(OverviewResponse.getDefaultInstance(), failures, Instant.now()).json());
-            throw new IOException(String.join("; ", new LinkedHashSet<>(failures.values())));
+            throw new IOException(String.join("; ", new LinkedHashSet<>(failures.values()))
+                    + StatusReport.whereToLook(failures)
+                            .map(hint -> ". " + hint)
+                            .orElse(""));
         }
         List<String> clusters = answers.stream()
                 .map(OverviewResponse::getClusterId)
@@ -59,10 +65,15 @@ final class StatusCommand implements Callable<Integer> {
                 .toList();
         if (clusters.size() > 1) {
             throw new IOException("the endpoints belong to different clusters, " + String.join(" and ", clusters)
-                    + ": ask them one at a time");
+                    + ". If they should be one cluster, it has split: see docs/"
+                    + ProblemCode.CLUSTER_SPLIT.runbook() + ". Otherwise ask them one at a time");
         }
+        // Before the others are asked, whose loopback URLs may lead to a copy on this machine.
+        Optional<Finding> split = Splits.among(answers, Instant.now());
         askUnreached(endpoints, clusters);
-        StatusReport report = new StatusReport(Overviews.combine(answers), failures, Instant.now());
+        OverviewResponse.Builder overview = Overviews.combine(answers).toBuilder();
+        split.ifPresent(finding -> overview.addFindings(0, finding));
+        StatusReport report = new StatusReport(overview.build(), failures, Instant.now());
         report.print(output);
         return report.exitCode();
     }

@@ -10,6 +10,8 @@ import io.garboard.console.wire.OverviewResponse;
 import java.time.Instant;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Pattern;
 
 /**
  * The output of {@code garboard status}.
@@ -19,6 +21,7 @@ import java.util.Map;
 record StatusReport(OverviewResponse overview, Map<String, String> failures, Instant now) {
     private static final int WARNING = 3;
     private static final int URGENT = 4;
+    private static final Pattern LOCAL = Pattern.compile("unixs?:|(https?://)?(127\\.|localhost:|\\[::1])");
 
     /** A member that has only just failed is not on the list yet. */
     int exitCode() {
@@ -31,6 +34,15 @@ record StatusReport(OverviewResponse overview, Map<String, String> failures, Ins
             return URGENT;
         }
         return overview.getFindingsCount() > 0 || has(Role.UNREACHABLE) || !failures.isEmpty() ? WARNING : 0;
+    }
+
+    /** Where the log is, if an endpoint on this machine has not answered. */
+    static Optional<String> whereToLook(Map<String, String> failures) {
+        return failures.keySet().stream().anyMatch(url -> LOCAL.matcher(url).lookingAt())
+                ? Optional.of(
+                        "If the member on this machine does not run, the end of its log says why. Under kubeadm that is in"
+                                + " /var/log/pods/kube-system_etcd-*/etcd/, and under systemd in journalctl -u garboard.")
+                : Optional.empty();
     }
 
     private boolean has(Role role) {
@@ -59,6 +71,7 @@ record StatusReport(OverviewResponse overview, Map<String, String> failures, Ins
         overview.getFactsList().forEach(fact -> facts.add(fact.getName(), fact.getText()));
         failures.forEach((url, error) -> facts.add("no answer", error.contains(url) ? error : url + ": " + error));
         output.out().print(facts);
+        whereToLook(failures).ifPresent(output::line);
         if (overview.getPartial()) {
             output.line("Only a member that serves can tell the rest. garboard backup list shows the backups.");
         }

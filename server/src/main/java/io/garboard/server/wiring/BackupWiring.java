@@ -211,6 +211,13 @@ final class BackupWiring implements AutoCloseable {
         if (!error.isEmpty()) {
             found.accept(ProblemCode.BACKUP_FAILING.of("Backups fail at " + error));
         }
+        String rival = running == null ? "" : running.liveRival();
+        if (!rival.isEmpty()) {
+            found.accept(ProblemCode.CLUSTER_SPLIT
+                    .of("Another cluster that descends from the same data is writing to the backup store, on timeline "
+                            + rival)
+                    .about("backups"));
+        }
     }
 
     String savedFull() {

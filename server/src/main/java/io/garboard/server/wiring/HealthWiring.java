@@ -26,15 +26,19 @@ import io.garboard.core.task.Poller;
 import io.garboard.encryption.config.EncryptionConfig;
 import io.garboard.etcd.rpc.MemberListRequest;
 import io.garboard.proxy.metrics.MetricsRegistry;
+import io.garboard.proxy.peer.HttpPeerNetwork;
 import io.garboard.server.config.ServerConfig;
 import io.garboard.server.launch.DataDirectory;
 import io.micrometer.core.instrument.Gauge;
+import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,6 +56,7 @@ final class HealthWiring implements AutoCloseable {
     private volatile MetricReader metrics = name -> Map.of();
     private volatile Runnable publish = () -> {};
     private volatile Supplier<String> activity = () -> "";
+    private volatile Supplier<Optional<String>> foreignCaller = Optional::empty;
 
     HealthWiring(ServerConfig config) {
         this.config = config;
@@ -64,7 +69,15 @@ final class HealthWiring implements AutoCloseable {
         VolumeCheck volumes =
                 new VolumeCheck(problems.memberName(), List.of(dir.root(), dir.path(Name.STORAGE), dir.wal()));
         add(volumes);
-        add(new MetricCheck(name -> metrics.series(name), CLOCK, System::nanoTime));
+        Map<List<String>, Path> tlsFiles = TlsFile.of(config).stream()
+                .collect(Collectors.toMap(file -> List.of(file.use(), file.kind()), TlsFile::path));
+        add(new MetricCheck(name -> metrics.series(name), CLOCK, System::nanoTime, tlsFiles));
+        add(found -> foreignCaller
+                .get()
+                .ifPresent(refusal -> found.accept(ProblemCode.CLUSTER_SPLIT
+                        .of("A member of another cluster takes this member for its peer")
+                        .about("peer")
+                        .withError(refusal))));
         pollers.add(MemberThreads.system().poll("health", () -> {
             check();
             return 1_000;
@@ -85,6 +98,11 @@ final class HealthWiring implements AutoCloseable {
     /** Sets what the start is busy with or waits for; empty for nothing. */
     void activity(Supplier<String> text) {
         activity = text;
+    }
+
+    /** Takes the place of the network of an earlier attempt to start. */
+    void watch(HttpPeerNetwork network) {
+        foreignCaller = network::foreignCaller;
     }
 
     private void check() {

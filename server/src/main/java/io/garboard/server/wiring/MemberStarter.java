@@ -146,6 +146,7 @@ record MemberStarter(
             closeAfter(e, storage);
             throw e;
         }
+        host.health().watch(network);
         MemberSoftware software = new MemberSoftware(Version.current().garboard(), backend.name());
         try {
             // From here on the storage is the member's, which closes it if it cannot start.

@@ -29,6 +29,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -65,6 +66,7 @@ public final class Restoration {
                 try (SavedState state =
                         saveStopped(config, file, work.resolve("snapshot.db"), options.skipHash(), warnings)) {
                     state.corruptionWarning().ifPresent(warnings);
+                    splitWarning(config, state.voters()).ifPresent(warnings);
                     return state.fill(engine, options.bumpRevisions(), leftBytes);
                 }
             });
@@ -80,6 +82,7 @@ public final class Restoration {
             if (Files.isRegularFile(file)) {
                 state.corruptionWarning().ifPresent(warnings);
             }
+            splitWarning(config, state.voters()).ifPresent(warnings);
             if (options.skipHash()) {
                 // With an equal hash it is what was saved.
                 var unused = state.check();
@@ -89,6 +92,17 @@ public final class Restoration {
                     options.bumpRevisions(),
                     (engine, work) -> state.fill(engine, options.bumpRevisions(), leftBytes));
         }
+    }
+
+    /** etcd's manuals restore without naming the members, and so make a cluster of each. */
+    public static Optional<String> splitWarning(ServerConfig config, int savedVoters) {
+        return savedVoters > 1 && config.initialCluster().members().size() == 1
+                ? Optional.of(
+                        "the saved cluster has " + savedVoters
+                                + " voting members, and the restored one has only this one, whatever"
+                                + " --initial-cluster the server is given later. Run this on several machines, and each becomes a cluster of its own."
+                                + " To restore them as one, give this command --name, --initial-advertise-peer-urls and the whole --initial-cluster")
+                : Optional.empty();
     }
 
     /** @param lenient whether the engine alone will do if no start can apply the WAL */

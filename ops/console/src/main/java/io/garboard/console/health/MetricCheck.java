@@ -1,5 +1,6 @@
 package io.garboard.console.health;
 
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -76,8 +77,12 @@ public final class MetricCheck implements Check {
     private final MetricReader metrics;
     private final InstantSource clock;
     private final LongSupplier nanoClock;
+    private final Map<List<String>, Path> tlsFiles;
 
-    public MetricCheck(MetricReader metrics, InstantSource clock, LongSupplier nanoClock) {
+    /** @param tlsFiles by the labels {@code use} and {@code file} of their metrics */
+    public MetricCheck(
+            MetricReader metrics, InstantSource clock, LongSupplier nanoClock, Map<List<String>, Path> tlsFiles) {
+        this.tlsFiles = tlsFiles;
         this.metrics = metrics;
         this.clock = clock;
         this.nanoClock = nanoClock;
@@ -138,7 +143,9 @@ public final class MetricCheck implements Check {
             // A bundle may hold an old CA that nobody uses.
             ProblemCode code =
                     left.isNegative() && !isCa ? ProblemCode.CERTIFICATE_EXPIRED : ProblemCode.CERTIFICATE_EXPIRING;
-            found.accept(code.of("The " + file + (left.isNegative() ? " expired on " : " expires on ") + expiry)
+            Path path = tlsFiles.get(List.of(labels.getOrDefault("use", ""), labels.getOrDefault("file", "")));
+            found.accept(code.of("The " + file + (path == null ? "" : " in " + path)
+                            + (left.isNegative() ? " expired on " : " expires on ") + expiry)
                     .about(file));
         }
     }

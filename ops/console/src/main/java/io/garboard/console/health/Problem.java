@@ -1,5 +1,6 @@
 package io.garboard.console.health;
 
+import io.garboard.console.wire.Finding;
 import io.garboard.core.cluster.LinkError;
 
 /**
@@ -11,6 +12,9 @@ import io.garboard.core.cluster.LinkError;
  * @param errorKind a {@link LinkError.Kind} if the error is a peer connection's, otherwise empty
  */
 public record Problem(ProblemCode code, String subject, String text, String nextStep, String error, String errorKind) {
+
+    /** Findings travel to the other members. */
+    private static final int TEXT_MAX = 1_000;
 
     public Problem about(String other) {
         return new Problem(code, other, text, nextStep, error, errorKind);
@@ -27,5 +31,24 @@ public record Problem(ProblemCode code, String subject, String text, String next
     Problem withError(LinkError link) {
         return new Problem(
                 code, subject, text, nextStep, link.text(), link.kind().name());
+    }
+
+    public Finding finding(String reporter, long sinceMillis) {
+        return Finding.newBuilder()
+                .setCode(code.code())
+                .setUrgent(code.isUrgent())
+                .setSinceMillis(sinceMillis)
+                .setText(shortened(text))
+                .setError(shortened(error))
+                .setErrorKind(errorKind)
+                .setAdvice(nextStep)
+                .setCommand(code.command())
+                .setRunbook(code.runbook())
+                .addReportedBy(reporter)
+                .build();
+    }
+
+    private static String shortened(String text) {
+        return text.length() > TEXT_MAX ? text.substring(0, TEXT_MAX) + "..." : text;
     }
 }

@@ -12,6 +12,12 @@ public enum ProblemCode {
             0,
             "disaster-recovery.md#replace-a-corrupt-member",
             "Compare the members' hashes, replace the member that differs, and then disarm the alarm."),
+    // Longer than a restore or a forced continuation needs to reach every member.
+    CLUSTER_SPLIT(
+            Severity.URGENT,
+            15,
+            "troubleshooting.md#the-cluster-has-split",
+            "Choose the cluster to keep, and stop the other one's members. Keep their data: it may have writes that exist nowhere else."),
     NO_QUORUM(
             Severity.URGENT,
             3,

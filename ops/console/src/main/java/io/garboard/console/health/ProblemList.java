@@ -21,7 +21,6 @@ public final class ProblemList {
 
     // The list travels to the other members.
     private static final int PER_CODE_MAX = 10;
-    private static final int TEXT_MAX = 1_000;
 
     private record Key(ProblemCode code, String subject) {}
 
@@ -56,32 +55,13 @@ public final class ProblemList {
                 Onset onset = onsets.computeIfAbsent(key, first -> now);
                 if (now.nanos - onset.nanos >= key.code.graceNanos
                         && next.keySet().stream().noneMatch(worse -> key.code.followsFrom(worse.code))) {
-                    next.put(key, finding(problem, onset));
+                    next.put(key, problem.finding(memberName, onset.millis));
                 }
             }
         }
         logChanges(next, now);
         onsets.keySet().retainAll(present);
         listed = next;
-    }
-
-    private Finding finding(Problem problem, Onset onset) {
-        return Finding.newBuilder()
-                .setCode(problem.code().code())
-                .setUrgent(problem.code().isUrgent())
-                .setSinceMillis(onset.millis)
-                .setText(shortened(problem.text()))
-                .setError(shortened(problem.error()))
-                .setErrorKind(problem.errorKind())
-                .setAdvice(problem.nextStep())
-                .setCommand(problem.code().command())
-                .setRunbook(problem.code().runbook())
-                .addReportedBy(memberName)
-                .build();
-    }
-
-    private static String shortened(String text) {
-        return text.length() > TEXT_MAX ? text.substring(0, TEXT_MAX) + "..." : text;
     }
 
     private void logChanges(Map<Key, Finding> next, Onset now) {

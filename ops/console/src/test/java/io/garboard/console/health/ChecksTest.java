@@ -35,7 +35,7 @@ class ChecksTest {
                     values.get(name).doubleValue())
             : Map.of();
     private final Check ofMetrics =
-            new MetricCheck(metrics, () -> now, () -> TimeUnit.SECONDS.toNanos(now.getEpochSecond()));
+            new MetricCheck(metrics, () -> now, () -> TimeUnit.SECONDS.toNanos(now.getEpochSecond()), Map.of());
 
     private static List<String> codes(Check check) {
         List<String> codes = new ArrayList<>();
@@ -84,10 +84,30 @@ class ChecksTest {
                             return Map.of(Map.of(), 1.0);
                         },
                         () -> now,
-                        () -> 0)
+                        () -> 0,
+                        Map.of())
                 .run(problem -> {});
 
         assertThat(read).hasSizeGreaterThan(20).allMatch(rules::contains);
+    }
+
+    @Test
+    void anExpiringCertificateIsNamedByItsFile() {
+        List<Problem> found = new ArrayList<>();
+        new MetricCheck(
+                        name -> name.equals("garboard_tls_expiry_timestamp_seconds")
+                                ? Map.of(Map.of("use", "peer", "file", "certificate"), now.getEpochSecond() + 60.0)
+                                : Map.of(),
+                        () -> now,
+                        () -> 0,
+                        Map.of(List.of("peer", "certificate"), Path.of("/pki/peer.crt")))
+                .run(found::add);
+
+        assertThat(found)
+                .singleElement()
+                .extracting(Problem::text)
+                .asString()
+                .startsWith("The peer certificate in /pki/peer.crt expires on ");
     }
 
     @Test

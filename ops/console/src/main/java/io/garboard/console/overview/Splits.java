@@ -1,0 +1,47 @@
+package io.garboard.console.overview;
+
+import io.garboard.console.health.ProblemCode;
+import io.garboard.console.wire.Finding;
+import io.garboard.console.wire.MemberOverview;
+import io.garboard.console.wire.OverviewResponse;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/** Finds answers that have one cluster id and yet come from several clusters, as after separate restores of one snapshot. */
+public final class Splits {
+
+    private Splits() {}
+
+    /** Two members that each have a leader, and do not list each other, both take writes. */
+    public static Optional<Finding> among(List<OverviewResponse> answers, Instant now) {
+        List<OverviewResponse> led = answers.stream()
+                .filter(answer -> !answer.getPartial()
+                        && answer.getMembersList().stream()
+                                .anyMatch(member -> member.getRole() == MemberOverview.Role.LEADER))
+                .toList();
+        List<String> names = led.stream()
+                .filter(one -> led.stream().anyMatch(other -> !lists(one, other) && !lists(other, one)))
+                .flatMap(answer -> answer.getMembersList().stream())
+                .filter(MemberOverview::getHere)
+                .map(MemberOverview::getName)
+                .sorted()
+                .toList();
+        return names.isEmpty()
+                ? Optional.empty()
+                : Optional.of(ProblemCode.CLUSTER_SPLIT
+                        .of(String.join(", ", names)
+                                + " are not one cluster: they have different leaders, and do not list each other")
+                        .finding("garboard status", now.toEpochMilli()));
+    }
+
+    /** Restored members may have the same id, and sidecars the same client URL. */
+    private static boolean lists(OverviewResponse answer, OverviewResponse other) {
+        return other.getMembersList().stream()
+                .filter(MemberOverview::getHere)
+                .allMatch(self -> answer.getMembersList().stream()
+                        .anyMatch(member -> member.getId().equals(self.getId())
+                                && member.getName().equals(self.getName())
+                                && member.getClientUrl().equals(self.getClientUrl())));
+    }
+}
