@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Supplier;
 import picocli.AutoComplete;
 import picocli.CommandLine;
@@ -33,6 +34,26 @@ import picocli.CommandLine.UnmatchedArgumentException;
         synopsisSubcommandLabel = "COMMAND",
         addMethodSubcommands = false)
 public final class Commands implements Runnable {
+
+    private static final Set<String> ETCDCTL_COMMANDS = Set.of(
+            "get",
+            "put",
+            "del",
+            "txn",
+            "watch",
+            "lease",
+            "lock",
+            "elect",
+            "compact",
+            "compaction",
+            "defrag",
+            "alarm",
+            "endpoint",
+            "member",
+            "move-leader",
+            "auth",
+            "user",
+            "role");
 
     final CommandLine commands = new CommandLine(this);
     final Map<String, String> environment;
@@ -178,7 +199,12 @@ public final class Commands implements Runnable {
             String flag = first.replaceFirst("^(--[^= ]*|-.).*", "$1");
             return (needsCommand ? "no command given for the flag " : "unknown flag: ") + flag;
         }
-        return needsCommand ? "unknown command \"" + first + "\"" : "too many arguments";
+        if (!needsCommand) {
+            return "too many arguments";
+        }
+        boolean isEtcdctls = e.getCommandLine().getParent() == null && ETCDCTL_COMMANDS.contains(first);
+        return "unknown command \"" + first + "\""
+                + (isEtcdctls ? ": use etcdctl " + first + ", which works with Garboard" : "");
     }
 
     private static int failed(Exception e, CommandLine command) {

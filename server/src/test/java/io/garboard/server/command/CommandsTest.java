@@ -193,6 +193,8 @@ class CommandsTest {
         space --user root hunter2                                   | too many arguments
         space --cacert --user=root:hunter2                          | --cacert
         --user root:hunter2 spcae                                   | unknown command "spcae"
+        get hunter2                                                 | unknown command "get": use etcdctl get, which works with Garboard
+        status --endpoints 127.0.0.1:1                              | journalctl -u garboard
         --name a server                                             | put the flags after
         """)
     void badInputGetsItsCauseWithoutClassNamesOrSecrets(String line, String cause, @TempDir Path directory)
