@@ -35,7 +35,7 @@ class MetricReferenceTest {
             <!-- Generated from running servers: %s -->
 
             These are the metrics of members with TLS, encryption, backups and self-management, and of `garboard proxy`. A metric of a feature that is off is absent, and
-            a few others appear only after their first event. [Monitoring](monitoring.md#metrics) says how to collect them, and which to watch.
+            a few others, such as those of peer snapshots, appear only after their first event and may be missing here. [Monitoring](monitoring.md#metrics) says how to collect them, and which to watch.
 
             | Metric | Type | Meaning |
             |---|---|---|
@@ -59,11 +59,15 @@ class MetricReferenceTest {
                         "--backup-config=" + backups,
                         "--metrics=extensive",
                         "--self-managed",
+                        "--prefix-quota=/registry/events/=1MiB",
                         "--auto-tls");
                 ServerProcess proxy = ServerProcess.launch(ServerKind.PROXY, keys.flag())) {
             cluster.awaitBackup();
+            cluster.member(2).stop();
+            cluster.member(2).start();
             for (ServerProcess server : List.of(proxy, cluster.member(1), cluster.member(2))) {
                 new Etcdctl(server.endpoint()).insist("put", "/registry/secrets/a/b", "c");
+                var unused = get(server, "/readyz");
                 scrape(server);
             }
         }
@@ -79,18 +83,24 @@ class MetricReferenceTest {
             listed.putAll(served);
             Files.writeString(file, HEAD + String.join("\n", listed.values()) + "\n");
         }
+        // These appear with a peer's first failure or snapshot, which a run may or may not have.
+        served.keySet().removeIf(name -> name.startsWith("etcd_network_") && !listed.containsKey(name));
         assertThat(listed.values()).as("update it with: " + UPDATE).containsAll(served.values());
     }
 
-    private void scrape(ServerProcess server) throws Exception {
-        String text = HttpClient.newBuilder()
+    private static String get(ServerProcess server, String path) throws Exception {
+        return HttpClient.newBuilder()
                 .version(HttpClient.Version.HTTP_1_1)
                 .build()
                 .send(
-                        HttpRequest.newBuilder(URI.create(server.endpoint() + "/metrics"))
+                        HttpRequest.newBuilder(URI.create(server.endpoint() + path))
                                 .build(),
                         BodyHandlers.ofString())
                 .body();
+    }
+
+    private void scrape(ServerProcess server) throws Exception {
+        String text = get(server, "/metrics");
         FAMILY.matcher(text)
                 .results()
                 .forEach(family -> served.put(
