@@ -5,6 +5,7 @@ import io.garboard.core.wal.DiskFile;
 import io.garboard.core.wal.MarkerFiles;
 import io.garboard.core.wal.WriteAheadLog;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -22,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record DataDir(Disk disk, Path root, Path wal) {
 
+    private static final int READ_BYTES_MAX = 1 << 20;
     private static final Pattern COPY = Pattern.compile(Name.SET_ASIDE.text() + "(?:-([1-9]\\d{0,8}))?");
 
     public static DataDir of(Disk disk, Path root, @Nullable Path walDir) {
@@ -81,6 +83,29 @@ public record DataDir(Disk disk, Path root, Path wal) {
 
     public void removeAll(Name prefix) throws IOException {
         beside(prefix).removeAll(prefix.text());
+    }
+
+    /** The content of a small file; empty if there is none. */
+    public byte[] read(Name name) throws IOException {
+        if (!has(name)) {
+            return new byte[0];
+        }
+        try (DiskFile file = disk.openReadOnly(path(name))) {
+            ByteBuffer bytes = ByteBuffer.allocate((int) Math.min(file.size(), READ_BYTES_MAX));
+            var unused = file.read(bytes, 0);
+            return bytes.array();
+        }
+    }
+
+    /** Replaces a small file in one step; durable when it returns. */
+    public void write(Name name, byte[] content) throws IOException {
+        Path temporary = parent(name).resolve(name.text() + ".tmp");
+        try (DiskFile file = disk.create(temporary)) {
+            file.write(ByteBuffer.wrap(content), 0);
+            file.force();
+        }
+        disk.rename(temporary, path(name));
+        disk.forceDirectory(parent(name));
     }
 
     public boolean hasWal() throws IOException {

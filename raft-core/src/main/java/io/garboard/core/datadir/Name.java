@@ -22,6 +22,7 @@ public enum Name {
     INCOMPLETE(MEMBER, "INCOMPLETE"),
     PUT_BACK(MEMBER, "PUT-BACK-"),
     CALLER(MEMBER, "caller-"),
+    MEMBERS(MEMBER, "MEMBERS"),
     SET_ASIDE(MEMBER, "set-aside"),
     BACKUP(MEMBER, "backup"),
 

@@ -26,7 +26,7 @@ public record ClusterGoal(
     /**
      * {@code --external-membership}.
      *
-     * @param listed whether a cluster file names all members; without one, {@code members} is this member alone
+     * @param listed whether a cluster file or {@link KnownMembers} names all members; otherwise {@code members} is this member alone
      * @param peers the other peer URLs in {@code --initial-cluster}, which are only asked
      */
     public record External(boolean listed, List<List<String>> peers) {
@@ -139,6 +139,17 @@ public record ClusterGoal(
         return new ClusterGoal(others, mayFound, authenticated, restore, continueFrom, external);
     }
 
+    /** False if {@link #members} is this member alone for lack of a list. */
+    public boolean listsAll() {
+        return external == null || external.listed();
+    }
+
+    /** As if the cluster file named these members. */
+    ClusterGoal listing(List<ManagedMember> all) {
+        External listed = external == null ? null : new External(true, external.peers());
+        return new ClusterGoal(all, mayFound, authenticated, restore, continueFrom, listed);
+    }
+
     /** The only member that founds or restores, so that two never do. */
     public ManagedMember founder() {
         return members.get(0);
@@ -159,6 +170,10 @@ public record ClusterGoal(
     /** Whether a setting's id was carried out with other values than it has now. */
     static boolean hasChanged(String decision, String values, Collection<String> decisions) {
         return !decisions.contains(values) && decisions.stream().anyMatch(each -> each.startsWith(decision + "."));
+    }
+
+    public boolean hasPendingRestore(Collection<String> decisions) {
+        return restore != null && restore.isPending(decisions);
     }
 
     public boolean hasPendingSetting(Collection<String> decisions) {

@@ -40,6 +40,7 @@ public final class Reconciler {
     private final DataDir dir;
     private final RivalHistories histories;
     private final SettingsWatch settings;
+    private final KnownMembers known;
     private final MembershipControl member;
     private final LongSupplier nanoClock;
     private final Consumer<String> restart;
@@ -78,8 +79,9 @@ public final class Reconciler {
         this.restart = restart;
         this.log = new WaitingLog(nanoClock);
         this.leader = new LeaderReconciler(member, nanoClock);
-        this.goal = goals.get();
         this.forming = dir.has(Name.FORMING);
+        this.known = new KnownMembers(name, dir);
+        this.goal = known.complete(goals.get(), settings.decisions(), forming);
         this.histories = new RivalHistories(member, dir, backups, nanoClock, forming);
         this.soughtNanos = nanoClock.getAsLong();
         this.leaderSeenNanos = soughtNanos;
@@ -146,8 +148,10 @@ public final class Reconciler {
 
     /** The peer URLs to ask for the next step; null if no step is due. */
     public @Nullable List<List<String>> targets() throws IOException {
-        goal = goals.get();
-        member.alsoDial(goal.members().stream()
+        ClusterGoal configured = goals.get();
+        recordMembers(configured);
+        goal = known.complete(configured, settings.decisions(), forming);
+        member.alsoDial(configured.members().stream()
                 .collect(Collectors.toMap(ManagedMember::getName, ManagedMember::getPeerUrlsList)));
         // Reading the backups must not delay the start.
         boolean isFirst = histories.checkStore(restart);
@@ -158,13 +162,33 @@ public final class Reconciler {
         if (!restoring) {
             return urls;
         }
-        return Stream.concat(wantedUrls(), urls == null ? Stream.empty() : urls.stream())
+        return Stream.concat(otherUrls(), urls == null ? Stream.empty() : urls.stream())
                 .distinct()
                 .toList();
     }
 
-    private Stream<List<String>> wantedUrls() {
-        return goal.except(name).stream().map(ManagedMember::getPeerUrlsList);
+    private void recordMembers(ClusterGoal configured) throws IOException {
+        boolean needed = configured.external() != null || configured.hasPendingRestore(settings.decisions());
+        // A restored cluster waits for the members of the one that it replaces.
+        if (!needed || (forming && !known.isEmpty())) {
+            return;
+        }
+        try {
+            known.follow(member.members());
+        } catch (IOException e) {
+            // Only a decision depends on it. A full disk must not keep the member from serving.
+            if (configured.hasPendingSetting(settings.decisions())) {
+                throw e;
+            }
+        }
+    }
+
+    /** Of the list, and of the membership. */
+    private Stream<List<String>> otherUrls() {
+        long self = member.status().memberId();
+        return Stream.concat(
+                goal.except(name).stream().map(ManagedMember::getPeerUrlsList),
+                member.members().stream().filter(each -> each.id() != self).map(MembershipPolicy::urls));
     }
 
     private @Nullable List<List<String>> clusterTargets() throws IOException {
@@ -185,17 +209,11 @@ public final class Reconciler {
             return leader.targets(goal, expectsLeavers);
         }
         soughtNanos = now;
-        return Stream.concat(
-                        wantedUrls(),
-                        member.members().stream()
-                                .filter(each -> each.id() != node.memberId())
-                                .map(MembershipPolicy::urls))
-                .distinct()
-                .toList();
+        return otherUrls().distinct().toList();
     }
 
     public void step(Survey peers) throws IOException {
-        if (settings.mustStop(status(), goal, peers)) {
+        if (settings.mustStop(status(), goal, peers, id -> member.connectedSinceNanos(id) != 0)) {
             restart.accept("restore " + Objects.requireNonNull(goal.restore()).id() + " is to be carried out");
             return;
         }

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -93,6 +94,10 @@ public final class SettingsWatch {
         }
         boolean isDue = nanoClock.getAsLong() - retryNanos >= 0;
         if (restore != null && restore.isPending(decisions)) {
+            if (!goal.listsAll()) {
+                report("restore " + restore.id() + " waits: this member has not caught up with the membership yet");
+                return false;
+            }
             preparation.follow(restore, goal);
             if (!possible && isDue) {
                 validate(restore);
@@ -158,10 +163,14 @@ public final class SettingsWatch {
         }
     }
 
-    /** Returns whether the member is to stop for the pending restore. */
-    boolean mustStop(ManagedStatus own, ClusterGoal goal, Survey peers) throws IOException {
+    /**
+     * Returns whether the member is to stop for the pending restore.
+     *
+     * @param connected by member id
+     */
+    boolean mustStop(ManagedStatus own, ClusterGoal goal, Survey peers, LongPredicate connected) throws IOException {
         ClusterGoal.Restore restore = goal.restore();
-        if (restore == null || !restore.equals(checked) || !restore.isPending(decisions)) {
+        if (restore == null || !restore.equals(checked) || !restore.isPending(decisions) || !goal.listsAll()) {
             return false;
         }
         lastSurvey = peers;
@@ -181,17 +190,70 @@ public final class SettingsWatch {
         } else if (!preparation.isPrepared()) {
             return false;
         }
-        for (ManagedMember other : goal.except(own.getName())) {
-            ManagedStatus peer = peers.of(other);
-            if (peer == null || !RestorePreparation.isPreparedFor(restore, peer)) {
-                report("restore " + restore.id() + " begins when every member has accepted it, but "
-                        + (peer == null ? peers.silence(other) : other.getName() + " has not: see its log"));
-                return false;
-            }
+        String obstacle = obstacleToStopping(restore, own, goal, peers, connected);
+        if (!obstacle.isEmpty()) {
+            report("restore " + restore.id() + obstacle);
+            return false;
         }
         // Until the founder has stopped, it can still lose what it has staged.
         ManagedStatus founder = peers.of(goal.founder());
         return (founder == null || founder.getState() != ManagedStatus.State.RUNNING) && beginSwitch();
+    }
+
+    private static String obstacleToStopping(
+            ClusterGoal.Restore restore, ManagedStatus own, ClusterGoal goal, Survey peers, LongPredicate connected) {
+        for (ManagedMember other : goal.except(own.getName())) {
+            ManagedStatus peer = peers.of(other);
+            if (peer == null) {
+                return " begins when every member has accepted it, but " + peers.silence(other)
+                        + ". Only if it is lost for good, list the other members as initial-cluster on each of them";
+            } else if (!RestorePreparation.isPreparedFor(restore, peer)) {
+                return " begins when every member has accepted it, but " + other.getName() + " has not: see its log";
+            } else if (!peer.getWantedList().equals(goal.members())) {
+                return " waits: " + other.getName() + " has another initial-cluster. Give every member the same";
+            }
+        }
+        if (Survey.ownUrls(own).isEmpty()) {
+            return "";
+        }
+        List<String> omitted = own.getMembersList().stream()
+                .filter(other -> other.getId() != own.getMemberId() && !names(goal, other))
+                .filter(other -> wouldGoOn(restore, goal, statusOf(other, own, peers), connected.test(other.getId())))
+                .map(other -> other.getName().isEmpty() ? Long.toHexString(other.getId()) : other.getName())
+                .sorted()
+                .toList();
+        return omitted.isEmpty()
+                ? ""
+                : " waits: initial-cluster omits " + omitted
+                        + ", which would go on serving beside the restored cluster. "
+                        + (goal.external() == null
+                                ? "Give every member the same list and the setting, or stop them"
+                                : "Delete initial-cluster from every member's cluster file, or stop them");
+    }
+
+    private static boolean names(ClusterGoal goal, ManagedMember member) {
+        return goal.members().stream().anyMatch(listed -> listed.getName().equals(member.getName()));
+    }
+
+    private static @Nullable ManagedStatus statusOf(ManagedMember member, ManagedStatus own, Survey peers) {
+        return peers
+                .where(peer -> Survey.hasUsableData(peer)
+                        && peer.getClusterId() == own.getClusterId()
+                        && peer.getMemberId() == member.getId())
+                .stream()
+                .findFirst()
+                .orElse(null);
+    }
+
+    /** Of a member that the list omits. One that leaves stops for the same founder; with external membership, none leaves. */
+    private static boolean wouldGoOn(
+            ClusterGoal.Restore restore, ClusterGoal goal, @Nullable ManagedStatus peer, boolean connected) {
+        if (peer == null) {
+            return connected;
+        }
+        return goal.external() != null
+                || !RestorePreparation.isPreparedFor(restore, peer)
+                || peer.getWantedList().indexOf(goal.founder()) != 0;
     }
 
     private boolean beginSwitch() throws IOException {

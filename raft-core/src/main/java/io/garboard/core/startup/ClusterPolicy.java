@@ -29,11 +29,20 @@ import org.jspecify.annotations.Nullable;
  *
  * @param finding why its data is unusable, if it is
  * @param mayRun whether it can start on its data as it is
+ * @param hasVoters whether its data has other voters, whatever its list says
  */
-record ClusterPolicy(ManagedStatus own, String finding, boolean mayRun, ClusterGoal goal, Peers outside) {
+record ClusterPolicy(
+        ManagedStatus own, String finding, boolean mayRun, boolean hasVoters, ClusterGoal goal, Peers outside) {
 
     Step decide() {
         ClusterGoal.Restore restore = goal.restore();
+        if (!goal.listsAll()
+                && own.getState() == State.STOPPED
+                && mayRun
+                && (hasVoters || goal.hasPendingRestore(own.getDecisionsList()))) {
+            // The members are not recorded yet. It reads them from its data when it runs.
+            return new Start(false);
+        }
         if (restore != null && restore.isPending(own.getDecisionsList())) {
             return restore(restore);
         }
@@ -239,6 +248,12 @@ record ClusterPolicy(ManagedStatus own, String finding, boolean mayRun, ClusterG
                                     Reason.RESTORE,
                                     "restore " + setting.id() + " is impossible: " + listing.impossible()));
                 }
+                if (!goal.listsAll()) {
+                    return hold(new Waiting(
+                            Reason.RESTORE,
+                            "restore " + setting.id() + " waits: this member does not know the others. Give the setting"
+                                    + " to a member that has data. If none has, " + ExternalPolicy.LIST_THEM));
+                }
                 if (!outside.prepared()) {
                     return prepare(setting, mayServe);
                 }
@@ -267,7 +282,7 @@ record ClusterPolicy(ManagedStatus own, String finding, boolean mayRun, ClusterG
     /** A member with peers prepares while it runs, since they may need its vote. */
     private Step prepare(ClusterGoal.Restore setting, boolean mayServe) {
         boolean hasFailed = !outside.obstacle().isEmpty();
-        if (mayServe && (hasFailed || !goal.except(own.getName()).isEmpty())) {
+        if (mayServe && (hasFailed || hasVoters || !goal.except(own.getName()).isEmpty())) {
             return new Start(false);
         }
         if (own.getState() != State.STOPPED && Survey.ownUrls(own).isEmpty()) {

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 record ExternalPolicy(ManagedStatus own, String finding, ClusterGoal goal, Peers outside) {
 
-    private static final String LIST_THEM = "list every member as initial-cluster in each one's --cluster-file";
+    static final String LIST_THEM = "list every member as initial-cluster in each one's --cluster-file";
 
     /** Null if the cluster file's list decides, as for any self-managed member. */
     @Nullable
@@ -30,7 +30,7 @@ record ExternalPolicy(ManagedStatus own, String finding, ClusterGoal goal, Peers
                 && seats.get(0).getUnstarted()
                 && !ClusterGoal.External.isReplacement(seats.get(0).getId())) {
             return new Step.Join(listing.get(0), seats.get(0).getId());
-        } else if (Objects.requireNonNull(goal.external()).listed()) {
+        } else if (goal.listsAll()) {
             return null;
         }
         List<ManagedStatus> leaders = outside.survey().where(ManagedStatus::getLeader);
@@ -76,6 +76,7 @@ record ExternalPolicy(ManagedStatus own, String finding, ClusterGoal goal, Peers
                             + " and set " + Waiting.RESTORE_SETTING + ". The cause: " + finding);
         } else if (outside.wasMember()
                 || !goal.mayFound()
+                || goal.continueFrom() != null
                 || !peers.answers().isEmpty()
                 || !Objects.requireNonNull(goal.external()).peers().isEmpty()) {
             return hold(

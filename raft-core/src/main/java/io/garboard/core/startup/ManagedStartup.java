@@ -11,6 +11,7 @@ import io.garboard.core.peer.wire.ManagedStatus;
 import io.garboard.core.peer.wire.StoredBackups;
 import io.garboard.core.selfmanaged.Backups;
 import io.garboard.core.selfmanaged.ClusterGoal;
+import io.garboard.core.selfmanaged.KnownMembers;
 import io.garboard.core.selfmanaged.Reconciler;
 import io.garboard.core.selfmanaged.RestorePreparation;
 import io.garboard.core.selfmanaged.SettingsWatch;
@@ -60,11 +61,15 @@ public final class ManagedStartup {
     private long candidateId;
 
     private final Callers callers;
+    private final KnownMembers known;
 
     /** To be recorded once the member runs. */
     private final Set<String> decisions = new TreeSet<>();
 
+    private ClusterGoal configured;
+    /** The same, with the list that a decision needs. */
     private ClusterGoal goal;
+
     private StoredBackups stored = StoredBackups.getDefaultInstance();
     private long retryNanos;
     private String restoreFailure = "";
@@ -88,12 +93,14 @@ public final class ManagedStartup {
         this.nanoClock = nanoClock;
         this.log = new WaitingLog(nanoClock);
         this.callers = new Callers(dir);
-        this.goal = goals.get();
+        this.configured = goals.get();
+        this.goal = configured;
         this.candidateId = newCandidateId();
         this.contactNanos = nanoClock.getAsLong();
         this.retryNanos = contactNanos + RETRY_NANOS;
         startup.follow(goal);
         this.status = own(startup.policy());
+        this.known = new KnownMembers(status.getName(), dir);
         this.preparation = new RestorePreparation(status.getName(), dir, backups, nanoClock);
     }
 
@@ -119,12 +126,14 @@ public final class ManagedStartup {
 
     /** The peer URLs to ask for the next step. */
     public List<List<String>> targets() {
-        goal = goals.get();
-        startup.follow(goal);
-        ClusterGoal.External external = goal.external();
+        configured = goals.get();
+        ClusterGoal.External external = configured.external();
+        // A list that omits them must not hide them.
+        boolean asksKnown = external != null || configured.hasPendingRestore(status.getDecisionsList());
         // In a rolling restart, this member's list may name nobody of the cluster that adds it.
         return Stream.of(
-                        goal.except(status.getName()).stream().<List<String>>map(ManagedMember::getPeerUrlsList),
+                        configured.except(status.getName()).stream().<List<String>>map(ManagedMember::getPeerUrlsList),
+                        asksKnown ? known.others().stream() : Stream.<List<String>>empty(),
                         callers.since(nanoClock.getAsLong() - 2 * QUIET_NANOS),
                         external == null ? Stream.<List<String>>empty() : external.peers().stream())
                 .flatMap(urls -> urls)
@@ -170,7 +179,7 @@ public final class ManagedStartup {
     }
 
     private Startup.@Nullable Plan step(@Nullable Survey survey) throws IOException {
-        preparation.follow(goal.restore(), goal);
+        follow(survey);
         String obstacle = "";
         while (true) {
             Peers peers = survey == null
@@ -238,6 +247,19 @@ public final class ManagedStartup {
                 retryNanos = nanoClock.getAsLong() + RETRY_NANOS;
             }
         }
+    }
+
+    private void follow(@Nullable Survey survey) throws IOException {
+        List<String> decided = dir.suffixes(Name.DECIDED);
+        if (survey != null
+                && !configured.listsAll()
+                && configured.hasPendingRestore(decided)
+                && !Survey.hasUsableData(status)) {
+            known.adopt(status, survey);
+        }
+        goal = known.complete(configured, decided, false);
+        startup.follow(goal);
+        preparation.follow(goal.restore(), goal);
     }
 
     private ManagedStatus own(StartPolicy policy) {

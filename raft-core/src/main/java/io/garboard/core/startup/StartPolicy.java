@@ -39,7 +39,7 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
             return new Step.AskPeers();
         }
         boolean mayRun = state.exclusion() == null && !isCorrupt() && !found(Finding.Kind.INCOMPLETE_ENGINE);
-        step = new ClusterPolicy(own, String.valueOf(unusable()), mayRun, goal, peers).decide();
+        step = new ClusterPolicy(own, String.valueOf(unusable()), mayRun, state.replaceable(), goal, peers).decide();
         return step instanceof Step.Start start ? start(start.forceNewCluster()) : step;
     }
 

@@ -6,9 +6,11 @@ import io.garboard.core.peer.wire.ManagedMember;
 import io.garboard.core.selfmanaged.ClusterGoal;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.function.BooleanSupplier;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Three members whose flags name only themselves, as kubeadm leaves them. Replay a failure with {@code -Dseed=N}. */
@@ -44,6 +46,27 @@ class ExternalMembershipTest {
         simulation.configure(
                 machine,
                 goal -> new ClusterGoal(list, true, true, null, null, new ClusterGoal.External(listed, List.of())));
+    }
+
+    private void decide(
+            ManagedMachine machine,
+            boolean listed,
+            ClusterGoal.Restore restore,
+            ClusterGoal.ContinueFrom continueFrom) {
+        simulation.configure(
+                machine,
+                goal -> new ClusterGoal(
+                        goal.members(),
+                        true,
+                        true,
+                        restore,
+                        continueFrom,
+                        new ClusterGoal.External(listed, List.of())));
+    }
+
+    private ClusterGoal.Restore backUp() {
+        simulation.store.backUp(simulation.checks.current.id, simulation.checks.current.keys);
+        return new ClusterGoal.Restore("back", null, 0, "");
     }
 
     private void loseDisk(ManagedMachine machine) {
@@ -84,6 +107,110 @@ class ExternalMembershipTest {
             simulation.start(lost);
         });
         assertThat(simulation.counts).containsEntry("foundings", 1);
+    }
+
+    @ParameterizedTest(name = "-Dseed={0}")
+    @MethodSource("seeds")
+    void aRestoreNeedsNoListWhoeverIsKilledMeanwhile(long seed) {
+        SplittableRandom random = new SplittableRandom(seed);
+        run(seed, () -> {
+            ClusterGoal.Restore setting = backUp();
+            for (ManagedMachine machine : members) {
+                decide(machine, false, setting, null);
+                simulation.runFor(random.nextLong(2 * SECOND));
+            }
+            for (int kills = 0; kills < 6; kills++) {
+                simulation.runFor(random.nextLong(6 * SECOND));
+                simulation.died(members.get(random.nextInt(3)), random.nextBoolean(), "is killed");
+            }
+        });
+        assertThat(simulation.counts).containsEntry("restores by setting", 1);
+    }
+
+    @Test
+    void aListThatOmitsRunningVotersStopsNobody() {
+        run(1, () -> {
+            ClusterGoal.Restore setting = backUp();
+            List<ManagedLife> lives =
+                    members.stream().map(machine -> machine.life).toList();
+            members.forEach(machine -> decide(machine, true, setting, null));
+            simulation.runFor(120 * SECOND);
+            assertThat(members).map(machine -> machine.life).isEqualTo(lives);
+            assertThat(lives).allMatch(life -> life.serves() && life.reconciler.ignoresSetting());
+            members.forEach(machine -> decide(machine, false, setting, null));
+        });
+        assertThat(simulation.counts).containsEntry("restores by setting", 1);
+    }
+
+    @Test
+    void membersThatHaveStoppedForDifferentListsRestoreNothing() {
+        run(1, () -> {
+            ClusterGoal.Restore setting = backUp();
+            members.forEach(this::switchOff);
+            // Each finds the others silent, and stops for its own restore.
+            for (ManagedMachine machine : members) {
+                decide(machine, true, setting, null);
+                switchOn(machine);
+                ManagedLife life = machine.life;
+                await(() -> machine.life != life);
+                switchOff(machine);
+            }
+            members.forEach(this::switchOn);
+            simulation.runFor(50 * SECOND);
+            assertThat(simulation.counts).doesNotContainKey("restores by setting");
+            members.forEach(machine -> decide(machine, false, setting, null));
+        });
+        assertThat(simulation.counts).containsEntry("restores by setting", 1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, true", "2, true", "0, false", "2, false"})
+    void afterTwoDisksAreLostEitherAdvisedSettingWorksWithoutAList(int survivor, boolean restores) {
+        run(1, () -> {
+            ClusterGoal.Restore restore = backUp();
+            ManagedMachine kept = members.get(survivor);
+            members.stream().filter(machine -> machine != kept).forEach(this::loseDisk);
+            simulation.runFor(30 * SECOND);
+            assertThat(members)
+                    .allMatch(machine ->
+                            machine.life.waiting().text().contains("continue-from: {id: NEW-ID, member: " + kept.name));
+            ClusterGoal.ContinueFrom continueFrom = new ClusterGoal.ContinueFrom("on", kept.name);
+            members.forEach(
+                    machine -> decide(machine, false, restores ? restore : null, restores ? null : continueFrom));
+            simulation.runFor(120 * SECOND);
+            assertThat(simulation.isSettled()).isTrue();
+        });
+        assertThat(simulation.counts).containsEntry(restores ? "restores by setting" : "continuations", 1);
+    }
+
+    @Test
+    void emptyMembersRestoreNothingWithoutAList() {
+        run(1, () -> {
+            ClusterGoal.Restore setting = backUp();
+            members.forEach(this::loseDisk);
+            members.forEach(machine -> decide(machine, false, setting, null));
+            simulation.runFor(300 * SECOND);
+            assertThat(members)
+                    .allMatch(machine -> machine.life.waiting().text().contains("list every member"));
+            members.forEach(machine -> configure(machine, true));
+        });
+    }
+
+    private void switchOff(ManagedMachine machine) {
+        machine.off = true;
+        simulation.died(machine, false, "is switched off");
+    }
+
+    private void switchOn(ManagedMachine machine) {
+        machine.off = false;
+        simulation.start(machine);
+    }
+
+    private void await(BooleanSupplier condition) {
+        long deadline = simulation.schedule.nowNanos() + 60 * SECOND;
+        while (!condition.getAsBoolean()) {
+            assertThat(simulation.schedule.step(deadline)).isTrue();
+        }
     }
 
     @Test

@@ -199,7 +199,7 @@ class ClusterPolicyTest {
         Backups.Listing listing =
                 new Backups.Listing(store, "", Set.of(), store == Backups.Histories.NONE ? "no files" : "");
         Peers peers = new Peers(new Survey(answers, Map.of()), CANDIDATE, quiet, false, () -> listing, prepared, "");
-        Step step = new ClusterPolicy(own, "", true, goal, peers).decide();
+        Step step = new ClusterPolicy(own, "", true, false, goal, peers).decide();
         return step instanceof Step.Wait wait
                 ? wait.waiting().reason().name()
                 : step.getClass().getSimpleName() + (step.equals(new Step.Start(true)) ? " forced" : "");

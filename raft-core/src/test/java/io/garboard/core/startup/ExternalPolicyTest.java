@@ -63,7 +63,7 @@ class ExternalPolicyTest {
                 .setState(ManagedStatus.State.EMPTY)
                 .addWanted(SELF)
                 .build();
-        Step step = new ClusterPolicy(own, "", true, goal, outside).decide();
+        Step step = new ClusterPolicy(own, "", true, false, goal, outside).decide();
         assertThat(
                         step instanceof Step.Wait wait
                                 ? wait.waiting().reason() + (wait.joinable() ? " asks" : "")

@@ -14,9 +14,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** {@code --self-managed} and its settings, which come from the flags or from {@code --cluster-file}. */
 public final class SelfManagedFlags {
+
+    private static final Logger LOG = LoggerFactory.getLogger(SelfManagedFlags.class);
 
     private static final List<String> RESTORE_OPTIONS =
             List.of("restore-to", "restore-to-revision", "restore-timeline");
@@ -34,6 +38,7 @@ public final class SelfManagedFlags {
     private final InitialCluster own;
     private final boolean trustsPeers;
     private final ClusterGoal first;
+    private volatile boolean emptySetting;
 
     private SelfManagedFlags(FlagValues flags, InitialCluster own, @Nullable PeerTlsConfig tls) throws ConfigException {
         this.flags = flags;
@@ -66,7 +71,7 @@ public final class SelfManagedFlags {
             String other = setting != null ? setting : firstGiven(flags, List.of("leave-file"));
             if (other != null) {
                 throw new ConfigException("--" + other + " cannot be used with --" + EXTERNAL
-                        + (setting == null ? "" : ": move it into --cluster-file, with the list of all members"));
+                        + (setting == null ? "" : ": move it into --cluster-file"));
             }
         } else if (fromFile && (setting != null || flags.isExplicit("initial-cluster"))) {
             throw new ConfigException("--" + (setting != null ? setting : "initial-cluster")
@@ -101,7 +106,9 @@ public final class SelfManagedFlags {
     }
 
     private ClusterGoal external(@Nullable Path file) throws ConfigException {
-        ClusterGoal goal = file == null ? goal(flags, own.alone()) : read("--cluster-file", file);
+        FlagValues values = file == null ? null : values("--cluster-file", file);
+        ClusterGoal goal =
+                file == null || values == null ? goal(flags, own.alone()) : goal("--cluster-file", file, values);
         if (!goal.authenticated()) {
             throw new ConfigException("--" + EXTERNAL + " needs https peer URLs and --peer-trusted-ca-file");
         } else if (goal.except(own.name()).size() == goal.members().size()) {
@@ -118,7 +125,7 @@ public final class SelfManagedFlags {
                 true,
                 goal.restore(),
                 goal.continueFrom(),
-                new ClusterGoal.External(file != null, peers));
+                new ClusterGoal.External(values != null && values.isExplicit("initial-cluster"), peers));
     }
 
     @Nullable
@@ -130,7 +137,16 @@ public final class SelfManagedFlags {
         return own.name();
     }
 
+    /** Whether the cluster file has a setting that is ignored because its values are empty. Any thread. */
+    public boolean hasEmptySetting() {
+        return emptySetting;
+    }
+
     ClusterGoal read(String source, Path file) throws ConfigException {
+        return goal(source, file, values(source, file));
+    }
+
+    private static FlagValues values(String source, Path file) throws ConfigException {
         List<String> warnings = new ArrayList<>();
         FlagValues values = ConfigFile.readPart(file, warnings);
         try {
@@ -145,10 +161,20 @@ public final class SelfManagedFlags {
                             "it takes initial-cluster, restore and continue-from, but not " + flag.name());
                 }
             }
-            if (!values.isExplicit("initial-cluster")) {
-                throw new ConfigException("initial-cluster is missing");
+            return values;
+        } catch (ConfigException e) {
+            throw new ConfigException(source + " " + file + ": " + e.getMessage(), e);
+        }
+    }
+
+    private ClusterGoal goal(String source, Path file, FlagValues values) throws ConfigException {
+        try {
+            if (values.isExplicit("initial-cluster")) {
+                return goal(values, own.withMembers(values.string("initial-cluster")));
+            } else if (flags.bool(EXTERNAL)) {
+                return goal(values, own.alone());
             }
-            return goal(values, own.withMembers(values.string("initial-cluster")));
+            throw new ConfigException("initial-cluster is missing");
         } catch (ConfigException e) {
             throw new ConfigException(source + " " + file + ": " + e.getMessage(), e);
         }
@@ -163,7 +189,9 @@ public final class SelfManagedFlags {
                     "--initial-cluster has this member's peer URL, but not under its --name " + cluster.name());
         }
         ClusterGoal.Restore restore = restore(values);
-        ClusterGoal.ContinueFrom continueFrom = continueFrom(values, members);
+        boolean listed = !flags.bool(EXTERNAL) || values.isExplicit("initial-cluster");
+        ClusterGoal.ContinueFrom continueFrom = continueFrom(values, listed ? members : null);
+        warnOfEmpty(values, restore != null, continueFrom != null);
         boolean encrypted = members.values().stream()
                 .flatMap(List::stream)
                 .allMatch(url -> url.startsWith("https:") || url.startsWith("unixs:"));
@@ -175,6 +203,17 @@ public final class SelfManagedFlags {
                 trustsPeers && encrypted,
                 restore,
                 continueFrom);
+    }
+
+    /** A script with unset variables writes such a setting. Earlier releases accept it, so it is no error. */
+    private void warnOfEmpty(FlagValues values, boolean restores, boolean continues) {
+        List<String> empty = SETTINGS.stream()
+                .filter(name -> values.isExplicit(name) && !(name.startsWith("restore") ? restores : continues))
+                .toList();
+        if (!empty.isEmpty()) {
+            LOG.warn("a setting is ignored, because {} are empty: fill them in, or remove the setting", empty);
+        }
+        emptySetting = !empty.isEmpty() && file() != null;
     }
 
     private ClusterGoal.@Nullable Restore restore(FlagValues values) throws ConfigException {
@@ -211,14 +250,15 @@ public final class SelfManagedFlags {
                 values.string("restore-timeline").strip());
     }
 
-    private static ClusterGoal.@Nullable ContinueFrom continueFrom(FlagValues values, Map<String, List<String>> members)
-            throws ConfigException {
+    /** @param members null if only the cluster knows them */
+    private static ClusterGoal.@Nullable ContinueFrom continueFrom(
+            FlagValues values, @Nullable Map<String, List<String>> members) throws ConfigException {
         String member = values.string("continue-from-member").strip();
         if (values.isDefault("continue-from-id") != member.isEmpty()) {
             throw new ConfigException("give both --continue-from-id and --continue-from-member, or neither");
         } else if (member.isEmpty()) {
             return null;
-        } else if (!members.containsKey(member)) {
+        } else if (members != null && !members.containsKey(member)) {
             throw new ConfigException("--continue-from-member \"" + member + "\" is not one of " + members.keySet()
                     + ": correct it, or remove the setting");
         }

@@ -45,6 +45,7 @@ final class SelfManagement implements AutoCloseable {
 
     private final MemberStarter starter;
     private final ServerConfig config;
+    private final SelfManagedFlags flags;
     private final StoreBackups backups;
     private final ManagedStartup startup;
     private final Departure departure;
@@ -61,6 +62,7 @@ final class SelfManagement implements AutoCloseable {
             throws StartException {
         this.starter = starter;
         this.config = starter.config();
+        this.flags = flags;
         this.restart = restart;
         this.departure = new Departure(flags);
         this.backups = new StoreBackups(config, starter.data(), starter.host(), backup);
@@ -239,7 +241,7 @@ final class SelfManagement implements AutoCloseable {
                 .register(metrics.meters());
         Gauge.builder("garboard_self_managed_setting_ignored", () -> {
                     Reconciler running = reconciler;
-                    return running != null && running.ignoresSetting() ? 1 : 0;
+                    return flags.hasEmptySetting() || (running != null && running.ignoresSetting()) ? 1 : 0;
                 })
                 .description("1 while a restore or continue-from setting has no effect; the log says why.")
                 .register(metrics.meters());

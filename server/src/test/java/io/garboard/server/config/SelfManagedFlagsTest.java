@@ -45,7 +45,7 @@ class SelfManagedFlagsTest {
             --self-managed --cluster-file=f --initial-cluster=a=http://a:1   | move it into that file
             --external-membership                                            | needs --self-managed
             --self-managed --external-membership                             | needs https peer URLs
-            --self-managed --external-membership --restore-id=a              | the list of all members
+            --self-managed --external-membership --restore-id=a              | move it into --cluster-file
             """)
     void refuses(String flags, String error) {
         assertThatThrownBy(() -> load(flags.split(" ", -1)))
@@ -124,6 +124,23 @@ class SelfManagedFlagsTest {
                 .allMatch(goal -> goal.members().size() == 2);
         assertThat(departure.begin()).isEqualTo(leaves);
         assertThat(departure.get().members()).hasSize(leaves ? 1 : 2);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            restore: {id: , to: }                  | true
+            restore: {id: '', to-revision: }       | true
+            continue-from: {id: , member: }        | true
+            restore: {id: a, timeline: ''}         | false
+            """)
+    void aSettingWithEmptyValuesIsReported(String line, boolean reported) throws Exception {
+        SelfManagedFlags flags =
+                load("--self-managed", "--backup-config=b", "--cluster-file=" + write(ALONE + "\n" + line));
+        assertThat(flags.hasEmptySetting()).isEqualTo(reported);
+
+        write(ALONE);
+        assertThat(flags.read().restore()).isNull();
+        assertThat(flags.hasEmptySetting()).isFalse();
     }
 
     @Test
