@@ -50,7 +50,10 @@ final class PeerProtocol {
      */
     static final AsciiString NO_HISTORY = AsciiString.cached("garboard-no-history");
 
-    /** There if the sender of a stream knows that its receiver has run. Earlier releases send none. */
+    /** There if the sender of a stream has a leader, and knows that its receiver has run. Earlier releases send none. */
+    static final AsciiString RECEIVER_IS_MISSED = AsciiString.cached("garboard-receiver-is-missed");
+
+    /** The same for c9857fa0, which itself sends it without a leader too. */
     static final AsciiString RECEIVER_HAS_RUN = AsciiString.cached("garboard-receiver-has-run");
 
     /** The peer URLs at which the sender of a status request asks to be added, separated by commas. */

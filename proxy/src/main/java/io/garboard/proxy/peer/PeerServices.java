@@ -75,7 +75,7 @@ final class PeerServices {
     private void noteTrusted(RequestHeaders headers) {
         String authority = headers.authority();
         if (authority != null && PeerProtocol.isForMember(headers)) {
-            context.handler().calledAsMember(authority, headers.contains(PeerProtocol.RECEIVER_HAS_RUN));
+            context.handler().calledAsMember(authority, headers.contains(PeerProtocol.RECEIVER_IS_MISSED));
         }
         List<String> urls = PeerProtocol.urls(headers, PeerProtocol.JOIN_AT);
         if (!urls.isEmpty()) {

@@ -155,8 +155,8 @@ final class PeerStream implements StreamRequest.Owner {
             // Only the member list says so of an address. A flag may name another cluster's by mistake.
             if (member.id() == memberId
                     && member.peerUrls().contains(url)
-                    && context.handler().isStarted(memberId)) {
-                builder.add(PeerProtocol.RECEIVER_HAS_RUN, "true");
+                    && context.handler().misses(memberId)) {
+                builder.add(PeerProtocol.RECEIVER_IS_MISSED, "true").add(PeerProtocol.RECEIVER_HAS_RUN, "true");
             }
             if (member.id() == config.memberId()) {
                 builder.add(PeerProtocol.PEER_URLS, String.join(",", member.peerUrls()));

@@ -58,6 +58,7 @@ public enum Name {
     LOST_DATA(WAL, "lost-data-"),
     DIVERGED(WAL, "diverged-"),
     CLAIMED(WAL, "claimed-"),
+    UNUSED(WAL, "unused"),
     FOUNDED_ALONE(WAL, "founded-alone"),
     IMPORTED_AT(WAL, "imported-at-"),
     OBSOLETE(WAL, "obsolete"),

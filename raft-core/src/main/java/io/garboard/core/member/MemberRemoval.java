@@ -1,10 +1,12 @@
 package io.garboard.core.member;
 
+import io.garboard.core.datadir.Name;
 import io.garboard.core.member.bootstrap.Exclusion;
 import io.garboard.core.member.state.RemovalListener;
 import io.garboard.core.member.state.Scheduler;
 import io.garboard.core.membership.ClusterMembership;
 import io.garboard.core.wal.MarkerFiles;
+import java.io.IOException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -78,10 +80,21 @@ final class MemberRemoval {
         stop(reason, 0);
     }
 
-    /** Clients must not take its data for their cluster's, so it stops at once. */
-    void claimed() {
+    /**
+     * Clients must not take its data for their cluster's, so it stops at once.
+     *
+     * @param unused whether no client has written a key
+     */
+    void claimed(boolean unused) {
         if (!stopping.get()) {
             Exclusion.CLAIMED.record(markers, memberId);
+            try {
+                if (unused) {
+                    markers.add(Name.UNUSED.text());
+                }
+            } catch (IOException e) {
+                LOG.warn("cannot record that this member has no keys, so it will wait for a decision", e);
+            }
             String reason = Exclusion.CLAIMED.reason(memberId);
             logOnce(reason);
             stop(reason, 0);

@@ -13,6 +13,7 @@ import io.garboard.core.member.state.MemberSnapshots;
 import io.garboard.core.membership.ClusterMembership;
 import io.garboard.core.membership.HistoryOrigin;
 import io.garboard.core.mvcc.KvHash;
+import io.garboard.core.node.NodeStatus;
 import io.garboard.core.node.RaftNode;
 import io.garboard.core.peer.PeerAddress;
 import io.garboard.core.peer.PeerCallback;
@@ -150,10 +151,17 @@ final class PeerRequestHandler implements PeerHandler {
     }
 
     @Override
-    public void calledAsMember(String authority, boolean hasRun) {
-        if (founder.isClaimed(authority, hasRun)) {
-            removal.claimed();
+    public void calledAsMember(String authority, boolean missed) {
+        if (founder.isClaimed(authority, missed)) {
+            removal.claimed(founder.isInDoubt());
         }
+    }
+
+    @Override
+    public boolean misses(long memberId) {
+        NodeStatus status = node.status();
+        // A learner never times its leader out.
+        return status.leaderId() != 0 && !status.isLearner() && isStarted(memberId);
     }
 
     @Override

@@ -87,9 +87,14 @@ public interface PeerHandler {
      * for the disk, once.
      *
      * @param authority the host and port that it has dialled
-     * @param hasRun whether that member has run in its cluster
+     * @param missed what {@link #misses} says at the caller
      */
-    default void calledAsMember(String authority, boolean hasRun) {}
+    default void calledAsMember(String authority, boolean missed) {}
+
+    /** Whether this member's cluster has a leader, and the other one has run in it. */
+    default boolean misses(long memberId) {
+        return false;
+    }
 
     /** A waiting member with a trusted certificate asks to be added at these peer URLs, which are sorted. */
     default void joinRequested(List<String> peerUrls) {}

@@ -90,8 +90,12 @@ public final class Reconciler {
 
     /** No cluster has replaced the data of a claimed member, so that is not marked as obsolete. */
     public static void recordRemoval(DataDir dir) throws IOException {
-        // kubeadm reset empties the directory under the running member, and kubeadm join refuses one that has any file.
-        if (dir.hasWal() && dir.suffixes(Name.CLAIMED).isEmpty()) {
+        if (!dir.suffixes(Name.CLAIMED).isEmpty()) {
+            // It has run alone, and would restore alone.
+            dir.remove(Name.MEMBERS);
+        } else if (dir.hasWal()) {
+            // kubeadm reset empties the directory under the running member, and kubeadm join refuses one that has any
+            // file.
             dir.add(Name.OBSOLETE);
         }
     }

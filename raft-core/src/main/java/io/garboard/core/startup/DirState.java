@@ -32,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  * @param rebuilding whether the engine replaces a quarantined one, and may lack data
  * @param identity null without a WAL, or if nothing in it is readable
  * @param walFromStart whether the WAL still begins with the first entry, and no snapshot is ahead of it
+ * @param unused whether the member had no keys when another cluster claimed it
  * @param obsolete whether the member was removed, or its cluster replaced
  * @param decisions the one-time settings that this data has behind it
  */
@@ -48,6 +49,7 @@ public record DirState(
         @Nullable WalIdentity identity,
         boolean walFromStart,
         @Nullable Exclusion exclusion,
+        boolean unused,
         boolean obsolete,
         List<String> decisions,
         List<KeptCopy> copies,
@@ -99,6 +101,7 @@ public record DirState(
                 identity,
                 WriteAheadLog.hasSegmentUpTo(dir.disk(), dir.wal(), 1) && !dir.has(Name.INSTALL),
                 identity == null ? null : Exclusion.of(new MarkerFiles(dir.disk(), dir.wal()), identity.memberId()),
+                dir.has(Name.UNUSED),
                 dir.has(Name.OBSOLETE),
                 dir.suffixes(Name.DECIDED),
                 copies,

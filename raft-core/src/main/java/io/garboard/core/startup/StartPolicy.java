@@ -7,10 +7,12 @@ import io.garboard.core.datadir.Swap;
 import io.garboard.core.member.bootstrap.Exclusion;
 import io.garboard.core.peer.wire.ManagedStatus;
 import io.garboard.core.selfmanaged.ClusterGoal;
+import io.garboard.core.selfmanaged.Survey;
 import io.garboard.core.selfmanaged.Waiting;
 import io.garboard.core.selfmanaged.Waiting.Reason;
 import io.garboard.core.wal.WalIdentity;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -33,14 +35,50 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
             return unusable() != null ? refuseUnusable() : start(flags.forceNewCluster());
         }
         ManagedStatus own = status(goal);
-        if (own.getState() == ManagedStatus.State.STOPPED && !goal.hasPendingSetting(state.decisions())) {
+        boolean stopped = own.getState() == ManagedStatus.State.STOPPED;
+        boolean claimed = stopped && state.exclusion() == Exclusion.CLAIMED;
+        if (stopped && !claimed && !goal.hasPendingSetting(state.decisions())) {
             return start(false);
         } else if (peers == null) {
             return new Step.AskPeers();
+        } else if (claimed && !goal.hasPendingRestore(state.decisions())) {
+            return chooseCluster(goal, peers.survey());
         }
         boolean mayRun = state.exclusion() == null && !isCorrupt() && !found(Finding.Kind.INCOMPLETE_ENGINE);
         step = new ClusterPolicy(own, String.valueOf(unusable()), mayRun, state.replaceable(), goal, peers).decide();
         return step instanceof Step.Start start ? start(start.forceNewCluster()) : step;
+    }
+
+    /** Another cluster has claimed this member. {@code continue-from} names a member of the one to keep. */
+    private Step chooseCluster(ClusterGoal goal, Survey peers) {
+        ClusterGoal.ContinueFrom setting = goal.continueFrom();
+        String chosen = setting == null || state.decisions().contains(setting.decision()) ? "" : setting.member();
+        List<ManagedStatus> leaders = peers.where(ManagedStatus::getLeader);
+        if (chosen.equals(flags.name())) {
+            // It is its cluster's only member, so no caller can be one that it leaves behind.
+            return start(true);
+        } else if (!chosen.isEmpty()
+                && leaders.stream()
+                        .flatMap(leader -> leader.getMembersList().stream())
+                        .anyMatch(member -> member.getName().equals(chosen))) {
+            return new Step.Obsolete();
+        }
+        String rejoin;
+        if (goal.external() == null) {
+            rejoin = "move this member's data and WAL directories aside";
+        } else if (leaders.isEmpty()) {
+            rejoin = "start it, since no leader of it answers now";
+        } else {
+            rejoin = "set continue-from: {id: NEW-ID, member: " + leaders.get(0).getName()
+                    + "} here, which keeps this member's data as a copy";
+        }
+        return new Step.Wait(
+                new Waiting(
+                        Reason.SEVERAL_CLUSTERS,
+                        "this member founded a cluster of its own, but another cluster has its peer URL. To serve this"
+                                + " member's data, set continue-from: {id: NEW-ID, member: " + flags.name()
+                                + "} here, and stop the other cluster. To rejoin that cluster instead, " + rejoin),
+                false);
     }
 
     /** The steps that come before the member's listeners are opened; null if none is left. */
@@ -106,9 +144,7 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
         } else if (state.exclusion() == Exclusion.CLAIMED && !force) {
             return flags.goal() == null
                     ? new Step.Refuse(exclusionText(Exclusion.CLAIMED), true)
-                    : stop("this member founded an empty cluster, but a running cluster has its peer URL. To rejoin"
-                            + " that, move this member's data and WAL directories aside; to keep its own data, set"
-                            + " continue-from: {id: NEW-ID, member: " + flags.name() + "}");
+                    : stop("another cluster has this member's peer URL. Remove the restore setting, and choose one");
         } else if (isCorrupt()) {
             boolean hasSource = !force || (state.walFromStart() && !state.rebuilding());
             return state.replaceable() && hasSource ? new Step.Quarantine() : new Step.Salvage(flags.dropDamagedRows());
@@ -136,7 +172,10 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
         ClusterGoal goal = flags.goal();
         if (state.exclusion() == Exclusion.LOST_DATA) {
             return exclusionText(Exclusion.LOST_DATA);
-        } else if (state.exclusion() == Exclusion.CLAIMED && goal != null && goal.external() != null) {
+        } else if (state.exclusion() == Exclusion.CLAIMED
+                && state.unused()
+                && goal != null
+                && goal.external() != null) {
             return "it founded an empty cluster, but a running cluster has its peer URL";
         } else if (flags.goal() != null && state.hasWal() && state.obsolete()) {
             return "it was removed from its cluster, or replaced by a restore";

@@ -1,9 +1,13 @@
 package io.garboard.core.simulation;
 
+import static io.garboard.core.service.RequestContext.INTERNAL;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.garboard.core.peer.wire.ManagedMember;
 import io.garboard.core.selfmanaged.ClusterGoal;
+import io.garboard.core.service.ResponseCallback;
+import io.garboard.etcd.rpc.PutRequest;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
@@ -193,6 +197,86 @@ class ExternalMembershipTest {
             assertThat(members)
                     .allMatch(machine -> machine.life.waiting().text().contains("list every member"));
             members.forEach(machine -> configure(machine, true));
+        });
+    }
+
+    /** The first member founds a cluster while the others are off. Its writes are not the checked cluster's. */
+    private ManagedMachine rebuild(boolean writes) {
+        ManagedMachine first = members.get(0);
+        members.forEach(this::switchOff);
+        simulation.lastCopies.destroy(first::wipe);
+        simulation.store.keys = null;
+        first.isRebuilt = true;
+        simulation.pausesWrites = true;
+        switchOn(first);
+        await(() -> first.life.serves() && first.life.member.hasLeader());
+        if (writes) {
+            PutRequest put = PutRequest.newBuilder()
+                    .setKey(ByteString.copyFromUtf8("own"))
+                    .build();
+            first.life.run("put", () -> first.life.member.kv().put(INTERNAL, put, ResponseCallback.ignore()));
+        }
+        simulation.runFor(5 * SECOND);
+        return first;
+    }
+
+    private void endRebuild() {
+        members.get(0).isRebuilt = false;
+        simulation.pausesWrites = false;
+    }
+
+    @Test
+    void aMemberWithKeysStopsOnlyForALeaderAndThenWaitsForADecision() {
+        run(1, () -> {
+            ManagedMachine first = rebuild(true);
+            ManagedLife life = first.life;
+            switchOn(members.get(1));
+            simulation.runFor(60 * SECOND);
+            assertThat(first.life).as("beside one old node").isSameAs(life);
+
+            switchOn(members.get(2));
+            simulation.runFor(60 * SECOND);
+            assertThat(first.copies()).isEmpty();
+            assertThat(first.life.waiting().text()).contains("member: m1}").containsPattern("member: m[23]}");
+
+            endRebuild();
+            decide(first, false, null, new ClusterGoal.ContinueFrom("theirs", "m2"));
+            simulation.runFor(50 * SECOND);
+            assertThat(simulation.isSettled()).isTrue();
+            assertThat(first.copies()).hasSize(1);
+        });
+    }
+
+    @Test
+    void aClaimedMemberKeepsItsDataInOneStepWhileTheOthersCall() {
+        run(1, () -> {
+            ManagedMachine first = rebuild(true);
+            long rebuilt = first.identity.clusterId();
+            members.forEach(this::switchOn);
+            simulation.runFor(60 * SECOND);
+            assertThat(first.life.serves()).isFalse();
+
+            decide(first, false, null, new ClusterGoal.ContinueFrom("mine", "m1"));
+            simulation.runFor(20 * SECOND);
+            simulation.died(first, true, "is killed");
+            simulation.runFor(60 * SECOND);
+            assertThat(first.life.serves()).isTrue();
+            assertThat(first.identity.clusterId()).isEqualTo(rebuilt);
+
+            loseDisk(first);
+            configure(first, false);
+            endRebuild();
+        });
+    }
+
+    @Test
+    void aMemberWithoutKeysRejoinsByItself() {
+        run(1, () -> {
+            rebuild(false);
+            members.forEach(this::switchOn);
+            simulation.runFor(50 * SECOND);
+            endRebuild();
+            assertThat(simulation.isSettled()).isTrue();
         });
     }
 

@@ -48,6 +48,10 @@ final class ManagedChecks {
     }
 
     void founded(ManagedMachine founder, long clusterId) {
+        if (founder.isRebuilt) {
+            clusters.put(clusterId, new Cluster(clusterId, -1));
+            return;
+        }
         require(simulation.store.keys == null, founder.name + " founds an empty cluster beside its backups");
         begin(founder, clusterId, false);
         simulation.count("foundings");
@@ -89,6 +93,9 @@ final class ManagedChecks {
 
     /** The operator has accepted that what the survivor lacks is lost. */
     void forced(ManagedMachine survivor, long clusterId) {
+        if (survivor.isRebuilt) {
+            return;
+        }
         require(!continued.contains(survivor.goal.continueFrom().id()), survivor.name + " is forced to continue again");
         if (simulation.faults.isMistaken(survivor.goal.continueFrom())) {
             require(

@@ -38,6 +38,9 @@ final class ManagedMachine {
     /** Whether a mistaken continue-from has forced it out of a cluster that has its quorum. */
     boolean splitOff;
 
+    /** Whether a script has it found a second cluster on purpose, which the checks do not follow. */
+    boolean isRebuilt;
+
     ManagedMachine(int number, SplittableRandom random) {
         this.number = number;
         this.name = "m" + (number + 1);

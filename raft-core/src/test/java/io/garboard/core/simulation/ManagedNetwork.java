@@ -106,7 +106,7 @@ final class ManagedNetwork implements PeerNetwork {
             }
             if (other != null && other.reconciler != null) {
                 String authority = address.peerUrls().get(0).substring("https://".length());
-                other.network.handler.calledAsMember(authority, handler.isStarted(address.memberId()));
+                other.network.handler.calledAsMember(authority, handler.misses(address.memberId()));
             }
             if (isPeer(other) && other.network.handler.isRemoved(id()) && !other.network.handler.isForcedOut(id())) {
                 handler.removed(address.memberId());

@@ -55,6 +55,7 @@ final class ManagedSimulation {
 
     int size;
     int pendingRollouts;
+    boolean pausesWrites;
 
     /** Without backups, the disks have the only copies. */
     private final boolean backsUp;
@@ -185,7 +186,7 @@ final class ManagedSimulation {
     private void write() {
         running().forEach(checks::look);
         ManagedLife life = machines.get(random.nextInt(size)).life;
-        if (life != null && life.serves()) {
+        if (life != null && life.serves() && !pausesWrites) {
             String key = "k" + ++writes;
             PutRequest put = PutRequest.newBuilder()
                     .setKey(ByteString.copyFromUtf8(key))

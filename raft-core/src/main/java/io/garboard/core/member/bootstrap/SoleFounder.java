@@ -44,15 +44,15 @@ public final class SoleFounder {
     }
 
     /**
-     * Whether a trusted member of another cluster shows that this one must stop. Once there is data, the caller must have seen this
-     * member run: new members that were only given a wrong list must not stop a cluster that is in use.
+     * Whether a trusted member of another cluster shows that this one must stop. Once there is data, the caller must have a leader,
+     * and have seen this member run: neither new members with a wrong list nor a node of a former cluster may stop one that is in use.
      *
      * @param authority the host and port that the caller has dialled
      */
-    public boolean isClaimed(String authority, boolean hasRun) {
+    public boolean isClaimed(String authority, boolean missed) {
         List<ClusterMember> members = cluster.members();
         return foundedAlone
-                && (hasRun || isEmpty.getAsBoolean())
+                && (missed || isEmpty.getAsBoolean())
                 && members.size() == 1
                 && members.get(0).id() == memberId
                 && members.get(0).peerUrls().stream()
