@@ -7,6 +7,7 @@ import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.common.RequestHeadersBuilder;
+import io.garboard.core.cluster.LinkError;
 import io.garboard.core.peer.wire.ManagedStatus;
 import io.garboard.core.selfmanaged.Survey;
 import io.garboard.proxy.tls.PeerTls;
@@ -75,7 +76,10 @@ public final class PeerSurveys implements AutoCloseable {
                 errors.put(call.getKey(), text(e.getCause() == null ? e : e.getCause()));
             }
         }
-        return new Survey(answers, errors);
+        return new Survey(
+                answers,
+                errors,
+                errors.values().stream().map(ConnectionFailures::kind).anyMatch(LinkError.Kind.TLS::equals));
     }
 
     private CompletableFuture<ManagedStatus> ask(String url, RequestHeaders headers) {

@@ -40,13 +40,17 @@ public final class KnownMembers {
         return members.isEmpty();
     }
 
-    /** Records those that have run. Only they have names, and data. */
     void follow(List<ClusterMember> applied) throws IOException {
-        record(applied.stream()
+        record(of(applied));
+    }
+
+    /** Those that have run, as a list. Only they have names, and data. */
+    static List<ManagedMember> of(List<ClusterMember> applied) {
+        return applied.stream()
                 .filter(ClusterMember::isStarted)
                 .map(member -> ClusterGoal.member(member.name(), member.peerUrls()))
                 .sorted(Comparator.comparing(ManagedMember::getName))
-                .toList());
+                .toList();
     }
 
     /** For a member without usable data: takes the list of one that has some. */

@@ -324,17 +324,18 @@ public final class Reconciler {
             return Waiting.severalClusters("this member and " + Survey.names(rivals));
         }
         List<String> findings = new ArrayList<>();
-        for (ManagedMember other : goal.except(name)) {
-            ManagedStatus peer = peers.of(other);
+        ClusterGoal all = goal.listsAll() ? goal : goal.withMembers(KnownMembers.of(member.members()));
+        for (ManagedMember other : all.except(name)) {
+            ManagedStatus peer = peers.where(each -> each.getName().equals(other.getName())).stream()
+                    .findFirst()
+                    .orElse(null);
             if (peer == null) {
                 findings.add(peers.silence(other));
             } else if (peer.getState() != ManagedStatus.State.RUNNING) {
                 findings.add(other.getName() + (Survey.hasUsableData(peer) ? " is stopped" : " has no usable data"));
             }
         }
-        List<ManagedStatus> survivors = new ArrayList<>(peers.where(Survey::hasUsableData));
-        survivors.add(status());
         return Waiting.noQuorum(
-                findings.isEmpty() ? "no leader is elected" : String.join("; ", findings), Survey.newest(survivors));
+                findings.isEmpty() ? "no leader is elected" : String.join("; ", findings), status(), peers);
     }
 }

@@ -218,7 +218,8 @@ public final class SettingsWatch {
         }
         List<String> omitted = own.getMembersList().stream()
                 .filter(other -> other.getId() != own.getMemberId() && !names(goal, other))
-                .filter(other -> wouldGoOn(restore, goal, statusOf(other, own, peers), connected.test(other.getId())))
+                .filter(other -> wouldGoOn(
+                        restore, goal, statusOf(other, own, peers), peers.tlsFailed() || connected.test(other.getId())))
                 .map(other -> other.getName().isEmpty() ? Long.toHexString(other.getId()) : other.getName())
                 .sorted()
                 .toList();
@@ -247,9 +248,9 @@ public final class SettingsWatch {
 
     /** Of a member that the list omits. One that leaves stops for the same founder; with external membership, none leaves. */
     private static boolean wouldGoOn(
-            ClusterGoal.Restore restore, ClusterGoal goal, @Nullable ManagedStatus peer, boolean connected) {
+            ClusterGoal.Restore restore, ClusterGoal goal, @Nullable ManagedStatus peer, boolean runs) {
         if (peer == null) {
-            return connected;
+            return runs;
         }
         return goal.external() != null
                 || !RestorePreparation.isPreparedFor(restore, peer)

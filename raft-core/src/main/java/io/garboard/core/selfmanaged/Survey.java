@@ -11,14 +11,22 @@ import java.util.Map;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** What other members answered in one round, by their sorted peer URLs. The answers are not of one instant. */
-public record Survey(Map<List<String>, ManagedStatus> answers, Map<List<String>, String> errors) {
+/**
+ * What other members answered in one round, by their sorted peer URLs. The answers are not of one instant.
+ *
+ * @param tlsFailed whether one of the errors is that of a TLS handshake, so that a process runs there
+ */
+public record Survey(Map<List<String>, ManagedStatus> answers, Map<List<String>, String> errors, boolean tlsFailed) {
 
     public static final Survey NONE = new Survey(Map.of(), Map.of());
 
     public Survey {
         answers = Collections.unmodifiableMap(new LinkedHashMap<>(answers));
         errors = Map.copyOf(errors);
+    }
+
+    public Survey(Map<List<String>, ManagedStatus> answers, Map<List<String>, String> errors) {
+        this(answers, errors, false);
     }
 
     /** Null if there was no answer, or one from a member of another name: its DNS record may be stale. */

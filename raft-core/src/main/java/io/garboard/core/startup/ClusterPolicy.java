@@ -101,15 +101,19 @@ record ClusterPolicy(
         if (!survivors.isEmpty()) {
             return Waiting.noQuorum(
                     "of the members that answer, " + names(survivors) + " have data, and none is a self-managed leader",
-                    Survey.newest(survivors));
+                    own,
+                    peers());
         }
         for (ManagedMember other : goal.except(own.getName())) {
             if (peers().of(other) == null) {
                 return new Waiting(
                         Reason.NO_ANSWER,
-                        peers().silence(other)
-                                + ", and may have the cluster's data. Start it with --self-managed. Only if its disk is lost for good, remove it"
-                                + " from every member's --initial-cluster: the cluster then starts from the newest backup, or empty");
+                        peers().silence(other) + ", and may have the cluster's data. "
+                                + Waiting.unseen(
+                                        peers(),
+                                        "Each needs --self-managed. Only if its disk is lost for good, remove "
+                                                + other.getName()
+                                                + " from every member's --initial-cluster: the cluster then starts from the newest backup, or empty"));
             }
         }
         List<ManagedStatus> damaged = peers().where(peer -> peer.getState() != State.EMPTY);

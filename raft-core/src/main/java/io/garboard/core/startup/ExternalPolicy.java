@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 record ExternalPolicy(ManagedStatus own, String finding, ClusterGoal goal, Peers outside) {
 
     static final String LIST_THEM = "list every member as initial-cluster in each one's --cluster-file";
+    private static final String ALL_LOST = "Only if all disks are lost, " + LIST_THEM;
 
     /** Null if the cluster file's list decides, as for any self-managed member. */
     @Nullable
@@ -66,14 +67,17 @@ record ExternalPolicy(ManagedStatus own, String finding, ClusterGoal goal, Peers
         if (!survivors.isEmpty()) {
             return new Step.Wait(
                     Waiting.noQuorum(
-                            Survey.names(survivors) + " have data, and none is a self-managed leader",
-                            Survey.newest(survivors)),
+                            Survey.names(survivors) + " have data, and none is a self-managed leader", own, peers),
                     false);
         } else if (own.getState() != ManagedStatus.State.EMPTY) {
             return hold(
                     Reason.UNUSABLE_DATA,
-                    "no other member answers, and this one cannot use its data. Start the others, or " + LIST_THEM
-                            + " and set " + Waiting.RESTORE_SETTING + ". The cause: " + finding);
+                    "this member cannot use its data, and reaches no member that has any " + peers.errors() + ". "
+                            + Waiting.unseen(
+                                    peers,
+                                    "Only if their disks are lost, " + LIST_THEM + " and set "
+                                            + Waiting.RESTORE_SETTING)
+                            + ". Why the data is unusable: " + finding);
         } else if (outside.wasMember()
                 || !goal.mayFound()
                 || goal.continueFrom() != null
@@ -81,8 +85,8 @@ record ExternalPolicy(ManagedStatus own, String finding, ClusterGoal goal, Peers
                 || !Objects.requireNonNull(goal.external()).peers().isEmpty()) {
             return hold(
                     Reason.NO_ANSWER,
-                    "this member belongs to a cluster, and no member with data answers " + peers.errors()
-                            + ". Start them with --self-managed. Only if all disks are lost, " + LIST_THEM);
+                    "this member belongs to a cluster, and no member with data answers " + peers.errors() + ". "
+                            + Waiting.unseen(peers, "Each needs --self-managed. " + ALL_LOST));
         } else if (!outside.quiet()) {
             return hold(Reason.FORMING, "listening for running members");
         }
@@ -93,8 +97,8 @@ record ExternalPolicy(ManagedStatus own, String finding, ClusterGoal goal, Peers
             case ONE, SEVERAL, IN_USE ->
                 hold(
                         Reason.NO_ANSWER,
-                        "the backup store has a cluster's files, and no member calls. Start the others. To restore the"
-                                + " newest backup because all disks are lost, " + LIST_THEM);
+                        "the backup store has a cluster's files, and no member calls. "
+                                + Waiting.unseen(peers, ALL_LOST + ", which restores the newest backup"));
         };
     }
 

@@ -4,8 +4,10 @@ import static io.garboard.core.service.RequestContext.INTERNAL;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.garboard.core.command.MembershipChange;
 import io.garboard.core.peer.wire.ManagedMember;
 import io.garboard.core.selfmanaged.ClusterGoal;
+import io.garboard.core.selfmanaged.Waiting;
 import io.garboard.core.service.ResponseCallback;
 import io.garboard.etcd.rpc.PutRequest;
 import java.util.List;
@@ -21,6 +23,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ExternalMembershipTest {
 
     private static final long SECOND = 1_000_000_000L;
+
+    private static final String UNKNOWN = "does not know whether the others are down";
 
     private ManagedSimulation simulation;
     private List<ManagedMachine> members;
@@ -198,6 +202,47 @@ class ExternalMembershipTest {
                     .allMatch(machine -> machine.life.waiting().text().contains("list every member"));
             members.forEach(machine -> configure(machine, true));
         });
+    }
+
+    @Test
+    void aRemovedMemberAsksThoseThatItRanWith() {
+        run(1, () -> {
+            ManagedMachine removed = members.get(0);
+            MembershipChange removal = MembershipChange.newBuilder()
+                    .setKind(MembershipChange.Kind.REMOVE)
+                    .setMemberId(removed.identity.memberId())
+                    .build();
+            switchOff(removed);
+            removed.identity = null;
+            simulation.runFor(10 * SECOND);
+            ManagedLife other = members.get(1).life;
+            other.run("remove", () -> other.member.membership().propose(removal, () -> {}));
+            simulation.runFor(10 * SECOND);
+            switchOn(removed);
+            simulation.runFor(30 * SECOND);
+            assertThat(removed.life.waiting().reason()).isEqualTo(Waiting.Reason.UNWANTED);
+
+            cutOff(removed);
+            assertThat(removed.life.waiting().text()).contains(UNKNOWN);
+            simulation.cuts.clear();
+            members.forEach(machine -> configure(machine, true));
+        });
+    }
+
+    @Test
+    void aMemberThatIsCutOffNamesTheOthersAndSendsTheOperatorToThem() {
+        run(1, () -> {
+            cutOff(members.get(0));
+            assertThat(members.get(0).life.waiting().text())
+                    .containsSubsequence("m2 does not answer", "m3 does not answer", UNKNOWN, "continue-from")
+                    .doesNotContain("the cluster has no quorum");
+            simulation.cuts.clear();
+        });
+    }
+
+    private void cutOff(ManagedMachine machine) {
+        members.forEach(other -> simulation.cuts.add(ManagedSimulation.link(machine, other)));
+        simulation.runFor(30 * SECOND);
     }
 
     /** The first member founds a cluster while the others are off. Its writes are not the checked cluster's. */

@@ -190,6 +190,20 @@ class ClusterPolicyTest {
         assertThat(decide(own, goal, Map.of(), true, Backups.Histories.ONE)).isEqualTo(expected);
     }
 
+    @ParameterizedTest
+    @CsvSource({"RUNNING, false, true", "RUNNING, true, false", "EMPTY, false, true", "EMPTY, true, false"})
+    void noLastResortIsOfferedWhileAHandshakeFails(String second, boolean tlsFailed, boolean offered) {
+        Survey survey = new Survey(Map.of(WANTED.get(1).getPeerUrlsList(), status(1, second)), Map.of(), tlsFailed);
+        Peers peers = new Peers(survey, CANDIDATE, true, false, () -> null, false, "");
+        ClusterGoal goal = new ClusterGoal(WANTED, true, true, null, null);
+
+        Step step = new ClusterPolicy(status(0, "EMPTY"), "", true, false, goal, peers).decide();
+
+        String text = ((Step.Wait) step).waiting().text();
+        assertThat(text).contains("run garboard status on them first");
+        assertThat(text.contains("Only if")).as(text).isEqualTo(offered);
+    }
+
     private String decide(
             ManagedStatus own,
             ClusterGoal goal,
