@@ -4,7 +4,9 @@ import io.garboard.core.peer.wire.ManagedMember;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,9 +29,9 @@ public record ClusterGoal(
      * {@code --external-membership}.
      *
      * @param listed whether a cluster file or {@link KnownMembers} names all members; otherwise {@code members} is this member alone
-     * @param peers the other peer URLs in {@code --initial-cluster}, which are only asked
+     * @param peers the others in {@code --initial-cluster}, which only tells where to look for them
      */
-    public record External(boolean listed, List<List<String>> peers) {
+    public record External(boolean listed, List<ManagedMember> peers) {
 
         private static final int RANDOM_BITS = 40;
         private static final long PREFIX = 0x676264;
@@ -148,6 +150,16 @@ public record ClusterGoal(
     ClusterGoal listing(List<ManagedMember> all) {
         External listed = external == null ? null : new External(true, external.peers());
         return new ClusterGoal(all, mayFound, authenticated, restore, continueFrom, listed);
+    }
+
+    /** Where the configuration says that members are, by name. */
+    Map<String, List<String>> addresses() {
+        Map<String, List<String>> urls = new HashMap<>();
+        if (external != null) {
+            external.peers().forEach(peer -> urls.put(peer.getName(), peer.getPeerUrlsList()));
+        }
+        members.forEach(member -> urls.put(member.getName(), member.getPeerUrlsList()));
+        return urls;
     }
 
     /** The only member that founds or restores, so that two never do. */

@@ -16,7 +16,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -155,8 +154,7 @@ public final class Reconciler {
         ClusterGoal configured = goals.get();
         recordMembers(configured);
         goal = known.complete(configured, settings.decisions(), forming);
-        member.alsoDial(configured.members().stream()
-                .collect(Collectors.toMap(ManagedMember::getName, ManagedMember::getPeerUrlsList)));
+        member.alsoDial(configured.addresses());
         // Reading the backups must not delay the start.
         boolean isFirst = histories.checkStore(restart);
         checkFormed(member.status());

@@ -135,7 +135,9 @@ public final class ManagedStartup {
                         configured.except(status.getName()).stream().<List<String>>map(ManagedMember::getPeerUrlsList),
                         asksKnown ? known.others().stream() : Stream.<List<String>>empty(),
                         callers.since(nanoClock.getAsLong() - 2 * QUIET_NANOS),
-                        external == null ? Stream.<List<String>>empty() : external.peers().stream())
+                        external == null
+                                ? Stream.<List<String>>empty()
+                                : external.peers().stream().<List<String>>map(ManagedMember::getPeerUrlsList))
                 .flatMap(urls -> urls)
                 .distinct()
                 .toList();

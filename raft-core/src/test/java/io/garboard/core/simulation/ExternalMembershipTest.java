@@ -240,6 +240,19 @@ class ExternalMembershipTest {
         });
     }
 
+    @Test
+    void aMemberAlsoDialsWhereItsInitialClusterHasTheOthers() {
+        run(1, () -> {
+            ManagedMachine first = members.get(0);
+            String moved = simulation.machines.get(4).urls.get(0);
+            ClusterGoal.External external =
+                    new ClusterGoal.External(false, List.of(ClusterGoal.member("m2", List.of(moved))));
+            simulation.configure(first, goal -> new ClusterGoal(goal.members(), true, true, null, null, external));
+            await(() -> first.life.network.addresses.stream()
+                    .anyMatch(address -> address.peerUrls().contains(moved)));
+        });
+    }
+
     private void cutOff(ManagedMachine machine) {
         members.forEach(other -> simulation.cuts.add(ManagedSimulation.link(machine, other)));
         simulation.runFor(30 * SECOND);

@@ -28,7 +28,7 @@ final class ManagedNetwork implements PeerNetwork {
 
     private final ManagedSimulation simulation;
     private final ManagedLife life;
-    private List<PeerAddress> addresses = List.of();
+    List<PeerAddress> addresses = List.of();
     PeerHandler handler;
     private long startedNanos;
 
@@ -65,7 +65,7 @@ final class ManagedNetwork implements PeerNetwork {
     }
 
     private ManagedLife reached(List<String> urls) {
-        ManagedMachine other = simulation.machineAt(urls);
+        ManagedMachine other = simulation.machineAt(urls.subList(0, 1));
         return simulation.isCut(life.machine, other) ? null : other.life;
     }
 

@@ -46,8 +46,8 @@ class ExternalPolicyTest {
                     .setUnstarted(found.contains("unstarted"))
                     .setLearner(found.contains("learner")));
         }
-        ClusterGoal.External external =
-                new ClusterGoal.External(false, given.equals("others") ? List.of(OTHER) : List.of());
+        ClusterGoal.External external = new ClusterGoal.External(
+                false, given.equals("others") ? List.of(ClusterGoal.member("m2", OTHER)) : List.of());
         ClusterGoal goal = new ClusterGoal(List.of(SELF), !given.equals("existing"), true, null, null, external);
         Survey survey = found.equals("nobody") ? Survey.NONE : new Survey(Map.of(OTHER, peer.build()), Map.of());
         Peers outside = new Peers(

@@ -1,6 +1,7 @@
 package io.garboard.server.config;
 
 import io.garboard.config.Times;
+import io.garboard.core.peer.wire.ManagedMember;
 import io.garboard.core.selfmanaged.ClusterGoal;
 import io.garboard.proxy.tls.PeerTlsConfig;
 import io.garboard.server.flags.Flag;
@@ -115,9 +116,9 @@ public final class SelfManagedFlags {
             throw new ConfigException(
                     "--cluster-file " + file + " does not name " + own.name() + ": add it, or delete the file");
         }
-        List<List<String>> peers = own.members().entrySet().stream()
+        List<ManagedMember> peers = own.members().entrySet().stream()
                 .filter(member -> !member.getKey().equals(own.name()))
-                .map(member -> member.getValue().stream().sorted().toList())
+                .map(member -> ClusterGoal.member(member.getKey(), member.getValue()))
                 .toList();
         return new ClusterGoal(
                 goal.members(),
