@@ -13,6 +13,7 @@ import io.garboard.etcd.rpc.StatusRequest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -203,7 +204,7 @@ class KubeadmClusterTest extends SelfManagedMembers {
         }
         awaitBackup();
         ctl(members.get(0), "put k-mistake 1");
-        configure("restore: {id: back, to-revision: " + revision + "}");
+        decide("restore: {id: back, to-revision: " + revision + "}");
         Set<ServerProcess> restarted = new HashSet<>();
         Await.until(PATIENCE, this::logs, () -> {
             for (ServerProcess member : members) {
@@ -217,6 +218,12 @@ class KubeadmClusterTest extends SelfManagedMembers {
         awaitVoters(3);
         Files.delete(clusterFile);
         assertThat(keys(members.get(2))).containsExactly("k");
+    }
+
+    /** The members know each other, so the file has no list. */
+    private void decide(String setting) throws IOException {
+        Path written = Files.writeString(directory.resolve("cluster.tmp"), setting);
+        clusterFile = Files.move(written, directory.resolve("cluster.yaml"), StandardCopyOption.ATOMIC_MOVE);
     }
 
     private void changeImagesUnderLoad() throws Exception {
