@@ -240,7 +240,8 @@ final class TimelineKeeper {
                 .last()));
         Ancestry ancestry = catalog.ancestry(own);
         liveRival = rivals.stream()
-                .filter(rival -> before.containsKey(rival) && !before.get(rival).equals(rivalEnds.get(rival)))
+                .filter(rival -> before.containsKey(rival)
+                        && rivalEnds.get(rival).index() > before.get(rival).index())
                 .filter(rival ->
                         catalog.ancestry(rival).limits().keySet().stream().anyMatch(ancestry::includes))
                 .findFirst()
