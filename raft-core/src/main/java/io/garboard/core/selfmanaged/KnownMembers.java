@@ -10,6 +10,8 @@ import java.io.IOException;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * The members that this one last ran with. They are recorded beside its data, because it needs them while it does not run, and
@@ -40,14 +42,23 @@ public final class KnownMembers {
         return members.isEmpty();
     }
 
-    void follow(List<ClusterMember> applied) throws IOException {
-        record(of(applied));
+    /** With {@code keepsOthers}, those that have left the membership stay recorded. */
+    void follow(List<ClusterMember> applied, boolean keepsOthers) throws IOException {
+        Map<String, ManagedMember> byName = new TreeMap<>();
+        if (keepsOthers) {
+            members.forEach(member -> byName.put(member.getName(), member));
+        }
+        of(name, applied).forEach(member -> byName.put(member.getName(), member));
+        record(List.copyOf(byName.values()));
     }
 
-    /** Those that have run, as a list. Only they have names, and data. */
-    static List<ManagedMember> of(List<ClusterMember> applied) {
+    /** Those that have run, as a list. A learner that another tool has added must not become a voter by a decision. */
+    static List<ManagedMember> of(String self, List<ClusterMember> applied) {
         return applied.stream()
                 .filter(ClusterMember::isStarted)
+                .filter(member -> !member.learner()
+                        || member.name().equals(self)
+                        || ClusterGoal.External.isReplacement(member.id()))
                 .map(member -> ClusterGoal.member(member.name(), member.peerUrls()))
                 .sorted(Comparator.comparing(ManagedMember::getName))
                 .toList();

@@ -67,9 +67,9 @@ final class LeaderReconciler {
         return removedCandidates;
     }
 
-    /** Null if no survey is due. */
+    /** Null if no survey is due. {@code former} members are asked, but not wanted. */
     @Nullable
-    List<List<String>> targets(ClusterGoal goal, boolean expectsLeavers) {
+    List<List<String>> targets(ClusterGoal goal, List<List<String>> former, boolean expectsLeavers) {
         NodeStatus node = member.status();
         if (!node.isLeader()) {
             view = null;
@@ -94,6 +94,7 @@ final class LeaderReconciler {
         Set<List<String>> urls = new LinkedHashSet<>(wanted);
         joinRequests = goal.external() == null ? List.of() : member.takeJoinRequests();
         urls.addAll(joinRequests);
+        urls.addAll(former);
         goal.members().forEach(each -> urls.add(each.getPeerUrlsList()));
         for (ClusterMember each : members) {
             urls.add(MembershipPolicy.urls(each));

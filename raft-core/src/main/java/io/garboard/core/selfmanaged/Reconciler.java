@@ -169,20 +169,26 @@ public final class Reconciler {
                 .toList();
     }
 
-    private void recordMembers(ClusterGoal configured) throws IOException {
+    private void recordMembers(ClusterGoal configured) {
         boolean needed = configured.external() != null || configured.hasPendingRestore(settings.decisions());
         // A restored cluster waits for the members of the one that it replaces.
         if (!needed || (forming && !known.isEmpty())) {
             return;
         }
         try {
-            known.follow(member.members());
+            known.follow(member.members(), wasForced(configured));
         } catch (IOException e) {
-            // Only a decision depends on it. A full disk must not keep the member from serving.
-            if (configured.hasPendingSetting(settings.decisions())) {
-                throw e;
-            }
+            // A full disk must not keep the member from serving. A restore checks the live membership too.
+            LOG.debug("cannot record the members", e);
         }
+    }
+
+    /** While the setting that forced this cluster stands, those that it left behind may prove it a mistake. */
+    private boolean wasForced(ClusterGoal configured) {
+        ClusterGoal.ContinueFrom setting = configured.continueFrom();
+        return setting != null
+                && settings.decisions().contains(setting.values())
+                && !configured.hasPendingSetting(settings.decisions());
     }
 
     /** Of the list, and of the membership. */
@@ -208,7 +214,8 @@ public final class Reconciler {
         }
         seekingLeader = pendingContinueFrom() != null || now - soughtNanos >= LEADERLESS_NANOS;
         if (!seekingLeader) {
-            return leader.targets(goal, expectsLeavers);
+            return leader.targets(
+                    goal, !goal.listsAll() && wasForced(goal) ? known.others() : List.of(), expectsLeavers);
         }
         soughtNanos = now;
         return otherUrls().distinct().toList();
@@ -322,7 +329,7 @@ public final class Reconciler {
             return Waiting.severalClusters("this member and " + Survey.names(rivals));
         }
         List<String> findings = new ArrayList<>();
-        ClusterGoal all = goal.listsAll() ? goal : goal.withMembers(KnownMembers.of(member.members()));
+        ClusterGoal all = goal.listsAll() ? goal : goal.withMembers(KnownMembers.of(name, member.members()));
         for (ManagedMember other : all.except(name)) {
             ManagedStatus peer = peers.where(each -> each.getName().equals(other.getName())).stream()
                     .findFirst()

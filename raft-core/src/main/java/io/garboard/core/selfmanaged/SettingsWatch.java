@@ -217,7 +217,7 @@ public final class SettingsWatch {
             return "";
         }
         List<String> omitted = own.getMembersList().stream()
-                .filter(other -> other.getId() != own.getMemberId() && !names(goal, other))
+                .filter(other -> other.getId() != own.getMemberId() && !other.getLearner() && !names(goal, other))
                 .filter(other -> wouldGoOn(
                         restore, goal, statusOf(other, own, peers), peers.tlsFailed() || connected.test(other.getId())))
                 .map(other -> other.getName().isEmpty() ? Long.toHexString(other.getId()) : other.getName())

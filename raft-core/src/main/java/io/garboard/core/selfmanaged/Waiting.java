@@ -46,9 +46,10 @@ public record Waiting(Reason reason, String text) {
     public static Waiting noQuorum(String finding, ManagedStatus own, Survey peers) {
         List<ManagedStatus> seen = new ArrayList<>(peers.answers().values());
         seen.add(own);
-        List<ManagedStatus> survivors = seen.stream()
-                .filter(each -> each == own ? own.getState() == State.RUNNING : Survey.hasUsableData(each))
-                .toList();
+        List<ManagedStatus> survivors = new ArrayList<>(peers.where(Survey::hasUsableData));
+        if (own.getState() == State.RUNNING) {
+            survivors.add(own);
+        }
         String decision = "set on every member either continue-from: {id: NEW-ID, member: " + Survey.newest(survivors)
                 + "} or " + RESTORE_SETTING + "; both can lose acknowledged writes";
         boolean seesAll = seen.stream()

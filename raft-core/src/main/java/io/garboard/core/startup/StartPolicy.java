@@ -76,8 +76,8 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
                 new Waiting(
                         Reason.SEVERAL_CLUSTERS,
                         "this member founded a cluster of its own, but another cluster has its peer URL. To serve this"
-                                + " member's data, set continue-from: {id: NEW-ID, member: " + flags.name()
-                                + "} here, and stop the other cluster. To rejoin that cluster instead, " + rejoin),
+                                + " member's data, stop the other cluster, and then set continue-from: {id: NEW-ID, member: "
+                                + flags.name() + "} here. To rejoin that cluster instead, " + rejoin),
                 false);
     }
 

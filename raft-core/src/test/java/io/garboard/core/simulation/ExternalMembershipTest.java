@@ -192,6 +192,27 @@ class ExternalMembershipTest {
     }
 
     @Test
+    void aMistakenContinuationWithoutAListEndsWhenThePartitionHeals() {
+        run(1, () -> {
+            ManagedMachine first = members.get(0);
+            cutOff(first);
+            ClusterGoal.ContinueFrom setting = new ClusterGoal.ContinueFrom("mistake-1", first.name);
+            members.forEach(machine -> decide(machine, false, null, setting));
+            simulation.runFor(60 * SECOND);
+            simulation.died(first, false, "is killed");
+            simulation.runFor(30 * SECOND);
+            assertThat(first.life.serves()).isTrue();
+
+            simulation.cuts.clear();
+            simulation.runFor(30 * SECOND);
+            assertThat(first.life.serves()).isFalse();
+            assertThat(first.life.waiting().text()).contains("committed entries that its cluster lacks");
+            loseDisk(first);
+        });
+        assertThat(simulation.counts).containsEntry("mistaken continuations", 1);
+    }
+
+    @Test
     void emptyMembersRestoreNothingWithoutAList() {
         run(1, () -> {
             ClusterGoal.Restore setting = backUp();
