@@ -97,17 +97,6 @@ public record DataDir(Disk disk, Path root, Path wal) {
         }
     }
 
-    /** Replaces a small file in one step; durable when it returns. */
-    public void write(Name name, byte[] content) throws IOException {
-        Path temporary = parent(name).resolve(name.text() + ".tmp");
-        try (DiskFile file = disk.create(temporary)) {
-            file.write(ByteBuffer.wrap(content), 0);
-            file.force();
-        }
-        disk.rename(temporary, path(name));
-        disk.forceDirectory(parent(name));
-    }
-
     public boolean hasWal() throws IOException {
         return WriteAheadLog.exists(disk, wal);
     }

@@ -7,6 +7,7 @@ import io.garboard.core.wal.DiskFile;
 import io.garboard.core.wal.UnusableDataException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +25,14 @@ public final class InstallMarker {
     static void write(DataDir dir, AppliedPosition position) throws IOException {
         ByteBuffer bytes =
                 ByteBuffer.allocate(BYTES).put(MAGIC).putLong(position.index()).putLong(position.term());
-        dir.write(Name.INSTALL, bytes.putInt(crc(bytes.array())).array());
+        bytes.putInt(crc(bytes.array())).flip();
+        Path temporary = dir.path(Name.SNAP).resolve(Name.INSTALL.text() + ".tmp");
+        try (DiskFile file = dir.disk().create(temporary)) {
+            file.write(bytes, 0);
+            file.force();
+        }
+        dir.disk().rename(temporary, dir.path(Name.INSTALL));
+        dir.disk().forceDirectory(dir.path(Name.SNAP));
     }
 
     /** Null if there is no marker. */

@@ -399,6 +399,17 @@ public record Swap(DataDir dir) {
         }
     }
 
+    /** Replaces the record of the members in one step; durable when it returns. */
+    public void recordMembers(byte[] content) throws IOException {
+        Path temporary = dir.path(Name.MEMBER).resolve(Name.MEMBERS.text() + ".tmp");
+        try (DiskFile file = dir.disk().create(temporary)) {
+            file.write(ByteBuffer.wrap(content), 0);
+            file.force();
+        }
+        dir.disk().rename(temporary, dir.path(Name.MEMBERS));
+        dir.disk().forceDirectory(dir.path(Name.MEMBER));
+    }
+
     /** Fails if the target is a directory that is not empty. */
     private void move(Path from, Path to) throws IOException {
         dir.disk().rename(from, to);

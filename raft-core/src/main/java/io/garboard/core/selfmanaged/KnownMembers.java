@@ -4,6 +4,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.Name;
+import io.garboard.core.datadir.Swap;
 import io.garboard.core.peer.wire.ManagedMember;
 import io.garboard.core.peer.wire.ManagedStatus;
 import java.io.IOException;
@@ -76,9 +77,11 @@ public final class KnownMembers {
 
     private void record(List<ManagedMember> present) throws IOException {
         if (!present.equals(members) && present.stream().anyMatch(this::isSelf)) {
-            dir.write(
-                    Name.MEMBERS,
-                    ManagedStatus.newBuilder().addAllWanted(present).build().toByteArray());
+            new Swap(dir)
+                    .recordMembers(ManagedStatus.newBuilder()
+                            .addAllWanted(present)
+                            .build()
+                            .toByteArray());
             members = present;
         }
     }

@@ -194,7 +194,14 @@ class ClusterPolicyTest {
     @CsvSource({"RUNNING, false, true", "RUNNING, true, false", "EMPTY, false, true", "EMPTY, true, false"})
     void noLastResortIsOfferedWhileAHandshakeFails(String second, boolean tlsFailed, boolean offered) {
         Survey survey = new Survey(Map.of(WANTED.get(1).getPeerUrlsList(), status(1, second)), Map.of(), tlsFailed);
-        Peers peers = new Peers(survey, CANDIDATE, true, false, () -> null, false, "");
+        Peers peers = new Peers(
+                survey,
+                CANDIDATE,
+                true,
+                false,
+                () -> new Backups.Listing(Backups.Histories.NONE, "", Set.of(), ""),
+                false,
+                "");
         ClusterGoal goal = new ClusterGoal(WANTED, true, true, null, null);
 
         Step step = new ClusterPolicy(status(0, "EMPTY"), "", true, false, goal, peers).decide();
