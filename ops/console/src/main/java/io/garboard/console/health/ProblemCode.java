@@ -22,7 +22,7 @@ public enum ProblemCode {
             Severity.URGENT,
             3,
             "disaster-recovery.md#recover-from-quorum-loss",
-            "Start the missing members with their disks, and check the network between them. If a majority is lost for good, follow the runbook."),
+            "Run garboard status on the other members first: they may be serving. Start the missing members with their disks, and check the network between them. If a majority is lost for good, follow the runbook."),
     DISK_HUNG(
             Severity.URGENT,
             2,
