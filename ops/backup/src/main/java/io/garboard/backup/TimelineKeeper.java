@@ -241,7 +241,8 @@ final class TimelineKeeper {
         Ancestry ancestry = catalog.ancestry(own);
         liveRival = rivals.stream()
                 .filter(rival -> before.containsKey(rival)
-                        && rivalEnds.get(rival).index() > before.get(rival).index())
+                        && catalog.history(rival).last().index()
+                                > before.get(rival).index())
                 .filter(rival ->
                         catalog.ancestry(rival).limits().keySet().stream().anyMatch(ancestry::includes))
                 .findFirst()
