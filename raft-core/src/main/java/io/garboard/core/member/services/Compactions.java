@@ -25,13 +25,16 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Proposes a compaction once the member that writes the backups has saved the revisions that it removes. The wait is short and never
- * fails the compaction: a gap in the backups is better than a full quota. Thread-safe.
+ * Proposes a compaction once the member that writes the backups has saved the revisions that it removes. The wait ends before
+ * the caller's deadline: a gap in the backups is better than a full quota. Thread-safe.
  */
 public final class Compactions {
 
-    /** Leaves time for the compaction within etcdctl's five seconds. */
-    private static final long WAIT_MILLIS = 3_000;
+    /** For a writer that is slow to read its changes. */
+    private static final long WAIT_MILLIS_MAX = 30_000;
+
+    /** Of the caller's time, left for the compaction itself. */
+    private static final long RESERVE_MILLIS = 2_000;
 
     /** Of that time, for a store that may be down. */
     private static final long STORE_MILLIS = 1_000;
@@ -67,13 +70,15 @@ public final class Compactions {
             propose.run();
             return;
         }
+        long timeoutMillis = context.timeoutNanos() / 1_000_000;
+        long waitMillis = Math.min(WAIT_MILLIS_MAX, Math.max(timeoutMillis / 2, timeoutMillis - RESERVE_MILLIS));
         // This waits for a leader, and so for a writer. It also tells a future revision from one that this member
         // lacks.
         proposals.node().readIndex(new Node.ReadIndexCallback() {
             @Override
             public void readable() {
                 long revision = Math.min(request.getRevision(), state.store().currentRevision());
-                scheduler.after(0, () -> askAll(revision, propose));
+                scheduler.after(0, () -> askAll(revision, Math.max(1, waitMillis), propose));
             }
 
             @Override
@@ -84,7 +89,7 @@ public final class Compactions {
     }
 
     /** Runs {@code next} once, when the writer has responded or all have. */
-    private void askAll(long revision, Runnable next) {
+    private void askAll(long revision, long waitMillis, Runnable next) {
         List<Long> others = state.members().members().stream()
                 .map(ClusterMember::id)
                 .filter(id -> id != self)
@@ -96,12 +101,12 @@ public final class Compactions {
                 next.run();
             }
         };
-        save(revision, responded);
+        save(revision, waitMillis, responded);
         PeerRequest request = PeerRequest.newBuilder()
                 .setSaveChanges(PeerSaveChangesRequest.newBuilder().setRevision(revision))
                 .build();
         for (long memberId : others) {
-            network.call(memberId, request, WAIT_MILLIS, new PeerCallback() {
+            network.call(memberId, request, waitMillis, new PeerCallback() {
                 @Override
                 public void answer(PeerResponse response) {
                     responded.accept(response.getSaveChanges().getWriter());
@@ -117,19 +122,23 @@ public final class Compactions {
 
     /** Has this member save the changes up to a revision, and then tells whether it writes the backups. */
     public void save(long revision, Consumer<Boolean> isWriter) {
-        poll(revision, scheduler.nanoTime(), 0, isWriter);
+        save(revision, WAIT_MILLIS_MAX, isWriter);
     }
 
-    private void poll(long revision, long beganNanos, long storeMillis, Consumer<Boolean> isWriter) {
+    private void save(long revision, long waitMillis, Consumer<Boolean> isWriter) {
+        poll(revision, scheduler.nanoTime() + waitMillis * 1_000_000, 0, isWriter);
+    }
+
+    private void poll(long revision, long endNanos, long storeMillis, Consumer<Boolean> isWriter) {
         PendingChanges changes = pending;
         PendingChanges.State now = changes == null ? PendingChanges.State.NOT_WRITER : changes.save(revision);
         boolean awaitsStore = now == PendingChanges.State.AWAITING_STORE;
         if ((awaitsStore || now == PendingChanges.State.READING)
                 && storeMillis < STORE_MILLIS
-                && scheduler.nanoTime() - beganNanos < WAIT_MILLIS * 1_000_000) {
+                && scheduler.nanoTime() - endNanos < 0) {
             scheduler.after(
                     POLL_MILLIS,
-                    () -> poll(revision, beganNanos, storeMillis + (awaitsStore ? POLL_MILLIS : 0), isWriter));
+                    () -> poll(revision, endNanos, storeMillis + (awaitsStore ? POLL_MILLIS : 0), isWriter));
         } else {
             isWriter.accept(now != PendingChanges.State.NOT_WRITER);
         }
