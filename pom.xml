@@ -32,12 +32,14 @@
     <module>ops/backup</module>
     <module>ops/kubernetes-objects</module>
     <module>ops/console</module>
+    <module>ops/lifecycle</module>
     <module>ops/migration</module>
     <module>ops/undelete</module>
     <module>testing/s3-test-server</module>
     <module>ops/backup-s3</module>
     <module>proxy</module>
     <module>server</module>
+    <module>testing/simulation</module>
     <module>testing/conformance</module>
     <module>testing/bench</module>
     <module>testing/microbench</module>
@@ -430,6 +432,11 @@
       <dependency>
         <groupId>io.garboard</groupId>
         <artifactId>console</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.garboard</groupId>
+        <artifactId>lifecycle</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -47,11 +47,6 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <groupId>org.junit.platform</groupId>
-      <artifactId>junit-platform-launcher</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <groupId>org.assertj</groupId>
       <artifactId>assertj-core</artifactId>
       <scope>test</scope>
@@ -64,8 +59,6 @@
   </dependencies>
 
   <properties>
-    <!-- They take minutes: .ci/run runs them by name. -->
-    <excluded.tests>mutations</excluded.tests>
     <test.forks>2</test.forks>
     <test.jvm.compiler>${test.jvm.models}</test.jvm.compiler>
   </properties>
@@ -88,13 +81,6 @@
             </configuration>
           </execution>
         </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <excludedGroups>${excluded.tests}</excludedGroups>
-        </configuration>
       </plugin>
     </plugins>
   </build>

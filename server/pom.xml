@@ -69,6 +69,10 @@
     </dependency>
     <dependency>
       <groupId>io.garboard</groupId>
+      <artifactId>lifecycle</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.garboard</groupId>
       <artifactId>backend-lmdb</artifactId>
       <scope>runtime</scope>
     </dependency>

@@ -1,5 +1,7 @@
 package io.garboard.server;
 
+import io.garboard.config.ErrorText;
+import io.garboard.config.Printable;
 import io.garboard.server.command.Commands;
 import io.garboard.server.command.ServerHelp;
 import io.garboard.server.config.ConfigException;
@@ -12,8 +14,6 @@ import io.garboard.server.launch.NameResolution;
 import io.garboard.server.launch.ProxyProcess;
 import io.garboard.server.launch.ServerProcess;
 import io.garboard.server.launch.Version;
-import io.garboard.server.logging.ErrorText;
-import io.garboard.server.logging.Printable;
 import io.garboard.server.rehearsal.RehearsalRequests;
 import io.garboard.server.rehearsal.RehearsalSetup;
 import io.garboard.server.wiring.MemberAssembly;

@@ -7,6 +7,7 @@ import io.garboard.core.compaction.AutoCompaction;
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.MemoryEngines;
 import io.garboard.core.datadir.Name;
+import io.garboard.core.datadir.TestStorage;
 import io.garboard.core.lease.LessorConfig;
 import io.garboard.core.member.RaftMember;
 import io.garboard.core.member.bootstrap.LogBootstrap;
@@ -21,7 +22,6 @@ import io.garboard.core.node.RaftNode;
 import io.garboard.core.peer.PeerNetwork;
 import io.garboard.core.quota.SpaceConfig;
 import io.garboard.core.service.Member;
-import io.garboard.core.startup.TestHost;
 import io.garboard.core.storage.BufferLimits;
 import io.garboard.core.storage.Tables;
 import io.garboard.core.task.ManualPollers;
@@ -156,7 +156,7 @@ final class SteppedMember {
         RaftMember member = RaftMember.start(
                 config,
                 environment,
-                TestHost.open(dir, engines.on(disk)),
+                TestStorage.open(dir, engines.on(disk)),
                 AutoCompaction.off(),
                 MemberObservers.NONE,
                 (reason, cause) -> {

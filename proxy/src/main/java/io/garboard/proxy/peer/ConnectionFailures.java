@@ -9,31 +9,34 @@ import java.net.UnknownHostException;
 import java.nio.channels.ClosedChannelException;
 import java.security.GeneralSecurityException;
 import java.util.concurrent.CompletionException;
-import java.util.regex.Pattern;
 import javax.net.ssl.SSLException;
 
 /** Sentences for what went wrong on a connection. */
 final class ConnectionFailures {
 
-    static final String REFUSED = "connection refused";
-
-    static final String UNRESOLVED = "cannot resolve ";
-    static final String FOR_ENTRIES = " on the connection for entries";
-
-    private static final Pattern TLS_FAILURE = Pattern.compile("^\\w*(SSL|Ssl|Cert)\\w*Exception");
-
     private ConnectionFailures() {}
 
-    /** Of a {@link #text}, or of a stream's own reason to end. */
-    static LinkError.Kind kind(String text) {
-        if (text.equals(REFUSED)) {
-            return LinkError.Kind.REFUSED;
-        } else if (text.startsWith(UNRESOLVED)) {
-            return LinkError.Kind.DNS;
-        } else if (text.endsWith(FOR_ENTRIES)) {
-            return LinkError.Kind.ENTRIES_LOST;
+    static LinkError of(Throwable failure) {
+        Throwable cause = root(failure);
+        LinkError.Kind kind = LinkError.Kind.OTHER;
+        if (isRefusal(cause)) {
+            kind = LinkError.Kind.REFUSED;
+        } else if (cause instanceof UnknownHostException) {
+            kind = LinkError.Kind.DNS;
+        } else if (cause instanceof SSLException || cause instanceof GeneralSecurityException) {
+            kind = LinkError.Kind.TLS;
         }
-        return TLS_FAILURE.matcher(text).find() ? LinkError.Kind.TLS : LinkError.Kind.OTHER;
+        return new LinkError(kind, text(failure));
+    }
+
+    /** A connection that this side has ended, or that the other one has ended in order. */
+    static LinkError ended(String reason) {
+        return new LinkError(LinkError.Kind.OTHER, reason);
+    }
+
+    private static boolean isRefusal(Throwable cause) {
+        return cause instanceof ConnectException
+                && String.valueOf(cause.getMessage()).contains("refused");
     }
 
     /** The cause behind the library's wrappers. */
@@ -61,8 +64,8 @@ final class ConnectionFailures {
             return "the connection was closed";
         }
         String message = cause.getMessage();
-        if (cause instanceof ConnectException && message != null && message.contains("refused")) {
-            return REFUSED;
+        if (isRefusal(cause)) {
+            return "connection refused";
         }
         if (cause instanceof UnknownHostException && message != null) {
             return message;

@@ -51,7 +51,7 @@ record PeerEndpoint(String url, boolean isTls, @Nullable String host, SocketAddr
             return found;
         } catch (UnknownHostException e) {
             throw new CompletionException(new UnknownHostException(
-                    ConnectionFailures.UNRESOLVED + e.getMessage() + "; check the peer URL, /etc/hosts and DNS"));
+                    "cannot resolve " + e.getMessage() + "; check the peer URL, /etc/hosts and DNS"));
         }
     }
 

@@ -211,7 +211,7 @@ final class PeerLink implements PeerStream.Owner {
 
     @Override
     public void down(
-            PeerStream stream, boolean wasUp, @Nullable HttpStatus refusal, String reason, List<Message> unsent) {
+            PeerStream stream, boolean wasUp, @Nullable HttpStatus refusal, LinkError error, List<Message> unsent) {
         if (stream == control) {
             client = null;
             connected = null;
@@ -230,17 +230,17 @@ final class PeerLink implements PeerStream.Owner {
             context.handler().unreachable(memberId);
         }
         unsent.forEach(context.handler()::notSent);
-        if (stream == control && wasRunning && reason.equals(ConnectionFailures.REFUSED)) {
+        if (stream == control && wasRunning && error.kind() == LinkError.Kind.REFUSED) {
             wasRunning = false;
             context.handler().exited(memberId);
         }
         if (!closed) {
-            tell(wasUp, wasActive, refusal, reason);
+            tell(wasUp, wasActive, refusal, error);
         }
     }
 
     /** Says once what is wrong, until it is something else. */
-    private void tell(boolean wasUp, boolean wasActive, @Nullable HttpStatus refusal, String reason) {
+    private void tell(boolean wasUp, boolean wasActive, @Nullable HttpStatus refusal, LinkError error) {
         if (HttpStatus.GONE.equals(refusal)) {
             context.handler().removed(memberId);
         } else if (HttpStatus.CONFLICT.equals(refusal)) {
@@ -251,7 +251,8 @@ final class PeerLink implements PeerStream.Owner {
             return;
         }
         lastErrorNanos = System.nanoTime();
-        lastError = new LinkError(refusal == null ? ConnectionFailures.kind(reason) : LinkError.Kind.REJECTED, reason);
+        String reason = error.text();
+        lastError = refusal == null ? error : new LinkError(LinkError.Kind.REJECTED, reason);
         if (reason.equals(lastFailure)) {
             return;
         }

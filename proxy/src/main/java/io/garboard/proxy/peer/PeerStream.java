@@ -6,6 +6,7 @@ import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.common.RequestHeadersBuilder;
 import com.linecorp.armeria.common.ResponseHeaders;
 import io.garboard.core.cluster.ClusterMember;
+import io.garboard.core.cluster.LinkError;
 import io.garboard.core.membership.HistoryOrigin;
 import io.garboard.core.raft.Message;
 import io.netty.buffer.ByteBuf;
@@ -43,7 +44,8 @@ final class PeerStream implements StreamRequest.Owner {
          * @param wasUp false after a failed attempt to connect
          * @param unsent what waited and was never given to the connection
          */
-        void down(PeerStream stream, boolean wasUp, @Nullable HttpStatus refusal, String reason, List<Message> unsent);
+        void down(
+                PeerStream stream, boolean wasUp, @Nullable HttpStatus refusal, LinkError reason, List<Message> unsent);
     }
 
     private final StreamKind kind;
@@ -125,7 +127,7 @@ final class PeerStream implements StreamRequest.Owner {
 
     private void resolved(List<PeerEndpoint> addresses, @Nullable Throwable failure) {
         if (failure != null) {
-            retry(false, null, ConnectionFailures.text(failure));
+            retry(false, null, ConnectionFailures.of(failure));
         } else if (!closed) {
             untried.addAll(addresses);
             dial(untried.remove());
@@ -215,8 +217,11 @@ final class PeerStream implements StreamRequest.Owner {
             probeSentNanos = System.nanoTime();
             pump();
         } else if (current != null && silentNanos > silenceNanos() && !hasReportedProgress()) {
-            current.abort("no answer for " + TimeUnit.NANOSECONDS.toMillis(silentNanos) + " ms"
-                    + (kind == StreamKind.BULK ? ConnectionFailures.FOR_ENTRIES : ""));
+            String silence = "no answer for " + TimeUnit.NANOSECONDS.toMillis(silentNanos) + " ms";
+            current.abort(
+                    kind == StreamKind.BULK
+                            ? new LinkError(LinkError.Kind.ENTRIES_LOST, silence + " on the connection for entries")
+                            : ConnectionFailures.ended(silence));
         }
     }
 
@@ -281,7 +286,7 @@ final class PeerStream implements StreamRequest.Owner {
     }
 
     @Override
-    public void ended(StreamRequest ended, @Nullable HttpStatus refusal, String reason) {
+    public void ended(StreamRequest ended, @Nullable HttpStatus refusal, LinkError reason) {
         if (ended != request) {
             return;
         }
@@ -302,7 +307,7 @@ final class PeerStream implements StreamRequest.Owner {
         }
     }
 
-    private void retry(boolean wasUp, @Nullable HttpStatus refusal, String reason) {
+    private void retry(boolean wasUp, @Nullable HttpStatus refusal, LinkError reason) {
         untried.clear();
         owner.down(this, wasUp, refusal, reason, queue.close());
         if (!closed) {

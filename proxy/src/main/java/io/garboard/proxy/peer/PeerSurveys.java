@@ -8,8 +8,8 @@ import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.RequestHeaders;
 import com.linecorp.armeria.common.RequestHeadersBuilder;
 import io.garboard.core.cluster.LinkError;
+import io.garboard.core.peer.Survey;
 import io.garboard.core.peer.wire.ManagedStatus;
-import io.garboard.core.selfmanaged.Survey;
 import io.garboard.proxy.tls.PeerTls;
 import io.garboard.proxy.tls.PeerTlsConfig;
 import java.io.IOException;
@@ -69,17 +69,17 @@ public final class PeerSurveys implements AutoCloseable {
         members.forEach(urls -> calls.put(urls, firstOf(urls, url -> ask(url, headers))));
         Map<List<String>, ManagedStatus> answers = new LinkedHashMap<>();
         Map<List<String>, String> errors = new HashMap<>();
+        boolean tlsFailed = false;
         for (Map.Entry<List<String>, CompletableFuture<ManagedStatus>> call : calls.entrySet()) {
             try {
                 answers.put(call.getKey(), call.getValue().get());
             } catch (ExecutionException e) {
-                errors.put(call.getKey(), text(e.getCause() == null ? e : e.getCause()));
+                Throwable failure = e.getCause() == null ? e : e.getCause();
+                errors.put(call.getKey(), text(failure));
+                tlsFailed |= ConnectionFailures.of(failure).kind() == LinkError.Kind.TLS;
             }
         }
-        return new Survey(
-                answers,
-                errors,
-                errors.values().stream().map(ConnectionFailures::kind).anyMatch(LinkError.Kind.TLS::equals));
+        return new Survey(answers, errors, tlsFailed);
     }
 
     private CompletableFuture<ManagedStatus> ask(String url, RequestHeaders headers) {

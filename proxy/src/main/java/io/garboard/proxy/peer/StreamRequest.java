@@ -5,6 +5,7 @@ import com.linecorp.armeria.common.HttpObject;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.ResponseHeaders;
 import com.linecorp.armeria.common.stream.AbortedStreamException;
+import io.garboard.core.cluster.LinkError;
 import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
@@ -35,7 +36,7 @@ final class StreamRequest implements Publisher<HttpObject>, Subscription {
          *
          * @param refusal the status if the other side refused it, or null
          */
-        void ended(StreamRequest request, @Nullable HttpStatus refusal, String reason);
+        void ended(StreamRequest request, @Nullable HttpStatus refusal, LinkError reason);
     }
 
     private final Owner owner;
@@ -69,6 +70,10 @@ final class StreamRequest implements Publisher<HttpObject>, Subscription {
 
     /** Ends the request from this side. */
     void abort(String why) {
+        abort(ConnectionFailures.ended(why));
+    }
+
+    void abort(LinkError why) {
         Subscriber<? super HttpObject> subscriber = body;
         end(why);
         if (subscriber != null) {
@@ -76,7 +81,7 @@ final class StreamRequest implements Publisher<HttpObject>, Subscription {
         }
     }
 
-    private void end(String why) {
+    private void end(LinkError why) {
         if (!ended) {
             ended = true;
             body = null;
@@ -155,12 +160,12 @@ final class StreamRequest implements Publisher<HttpObject>, Subscription {
 
         @Override
         public void onError(Throwable cause) {
-            end(ConnectionFailures.text(cause));
+            end(ConnectionFailures.of(cause));
         }
 
         @Override
         public void onComplete() {
-            end(reason.isEmpty() ? "the other side ended the stream" : reason.toString());
+            end(ConnectionFailures.ended(reason.isEmpty() ? "the other side ended the stream" : reason.toString()));
         }
     }
 }

@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a member's files are, and its marker files. Any thread.
+ * Where a member's files are. Any thread.
  *
  * @param wal inside {@code root}, unless {@code --wal-dir} is given
  */
@@ -46,6 +46,17 @@ public record DataDir(Disk disk, Path root, Path wal) {
         return !wal.equals(path(Name.MEMBER).resolve(Name.WAL.text()));
     }
 
+    /** The place of one of a member's directories in the member that is being staged. */
+    public Path staged(Name part) {
+        return part == Name.WAL && hasOwnWalDirectory()
+                ? wal
+                : path(Name.UNFINISHED).resolve(part.text());
+    }
+
+    public Markers markers() {
+        return new Markers(this);
+    }
+
     private MarkerFiles beside(Name name) {
         return new MarkerFiles(disk, parent(name));
     }
@@ -59,29 +70,29 @@ public record DataDir(Disk disk, Path root, Path wal) {
         return disk.list(path(directory)).stream().anyMatch(file -> !file.equals("lost+found"));
     }
 
-    public List<String> suffixes(Name prefix) throws IOException {
+    List<String> suffixes(Name prefix) throws IOException {
         return beside(prefix).suffixes(prefix.text());
     }
 
     /** Creates a marker file; durable when it returns. */
-    public void add(Name marker) throws IOException {
+    void add(Name marker) throws IOException {
         add(marker, "");
     }
 
-    public void add(Name prefix, String suffix) throws IOException {
+    void add(Name prefix, String suffix) throws IOException {
         beside(prefix).add(prefix.text() + suffix);
     }
 
     /** Deletes a marker file if it exists; durable when it returns. */
-    public void remove(Name marker) throws IOException {
+    void remove(Name marker) throws IOException {
         remove(marker, "");
     }
 
-    public void remove(Name prefix, String suffix) throws IOException {
+    void remove(Name prefix, String suffix) throws IOException {
         beside(prefix).remove(prefix.text() + suffix);
     }
 
-    public void removeAll(Name prefix) throws IOException {
+    void removeAll(Name prefix) throws IOException {
         beside(prefix).removeAll(prefix.text());
     }
 

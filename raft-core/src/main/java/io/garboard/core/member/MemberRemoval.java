@@ -1,11 +1,10 @@
 package io.garboard.core.member;
 
-import io.garboard.core.datadir.Name;
-import io.garboard.core.member.bootstrap.Exclusion;
+import io.garboard.core.datadir.Exclusion;
+import io.garboard.core.datadir.Markers;
 import io.garboard.core.member.state.RemovalListener;
 import io.garboard.core.member.state.Scheduler;
 import io.garboard.core.membership.ClusterMembership;
-import io.garboard.core.wal.MarkerFiles;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
@@ -28,7 +27,7 @@ final class MemberRemoval {
 
     private final long memberId;
     private final ClusterMembership cluster;
-    private final MarkerFiles markers;
+    private final Markers.Wal markers;
     private final Scheduler scheduler;
     private final RemovalListener listener;
     private final AtomicBoolean logged = new AtomicBoolean();
@@ -37,7 +36,7 @@ final class MemberRemoval {
     MemberRemoval(
             long memberId,
             ClusterMembership cluster,
-            MarkerFiles markers,
+            Markers.Wal markers,
             Scheduler scheduler,
             RemovalListener listener) {
         this.markers = markers;
@@ -90,7 +89,7 @@ final class MemberRemoval {
             Exclusion.CLAIMED.record(markers, memberId);
             try {
                 if (unused) {
-                    markers.add(Name.UNUSED.text());
+                    markers.setUnused();
                 }
             } catch (IOException e) {
                 LOG.warn("cannot record that this member has no keys, so it will wait for a decision", e);

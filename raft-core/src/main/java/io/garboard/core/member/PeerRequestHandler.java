@@ -31,6 +31,7 @@ import io.garboard.core.peer.wire.PeerRequest;
 import io.garboard.core.peer.wire.PeerResponse;
 import io.garboard.core.peer.wire.PeerSaveChangesResponse;
 import io.garboard.core.peer.wire.PeerVersionResponse;
+import io.garboard.core.raft.LogPosition;
 import io.garboard.core.raft.Message;
 import io.garboard.core.service.MemberSoftware;
 import io.garboard.core.service.RequestContext;
@@ -175,8 +176,11 @@ final class PeerRequestHandler implements PeerHandler {
         for (ClusterMember member : cluster.members()) {
             status.addMembersBuilder().setId(member.id()).setUnstarted(!history.isStarted(member.id()));
         }
-        EtcdPosition imported = history.imported();
-        return imported == null ? status : status.setEtcdPosition(imported);
+        LogPosition imported = history.imported();
+        return imported == null
+                ? status
+                : status.setEtcdPosition(
+                        EtcdPosition.newBuilder().setTerm(imported.term()).setIndex(imported.index()));
     }
 
     @Override

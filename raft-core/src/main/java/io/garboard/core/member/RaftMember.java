@@ -3,8 +3,9 @@ package io.garboard.core.member;
 import com.google.protobuf.ByteString;
 import io.garboard.core.apply.ReplicatedState;
 import io.garboard.core.compaction.AutoCompaction;
+import io.garboard.core.datadir.Exclusion;
+import io.garboard.core.datadir.Markers;
 import io.garboard.core.error.EtcdError;
-import io.garboard.core.member.bootstrap.Exclusion;
 import io.garboard.core.member.bootstrap.KnownHistory;
 import io.garboard.core.member.bootstrap.LogBootstrap;
 import io.garboard.core.member.bootstrap.MemberStorage;
@@ -48,7 +49,6 @@ import io.garboard.core.storage.BufferedStorage;
 import io.garboard.core.storage.EngineScrub;
 import io.garboard.core.storage.LocalRows;
 import io.garboard.core.task.HeapBudget;
-import io.garboard.core.wal.MarkerFiles;
 import io.garboard.core.wal.WalIdentity;
 import io.garboard.etcd.rpc.AlarmMember;
 import io.garboard.etcd.rpc.AlarmType;
@@ -147,7 +147,7 @@ public final class RaftMember implements Member, AutoCloseable {
             MemberObservers observers,
             FaultHandler faults)
             throws StorageException, IOException {
-        MarkerFiles markers = new MarkerFiles(environment.disk(), config.walDirectory());
+        Markers.Wal markers = new Markers.Wal(environment.disk(), config.walDirectory());
         try {
             return new RaftMember(config, environment, engines, markers, compaction, observers, (reason, cause) -> {
                 engines.failed(cause);
@@ -166,7 +166,7 @@ public final class RaftMember implements Member, AutoCloseable {
             MemberConfig config,
             MemberEnvironment environment,
             MemberStorage engines,
-            MarkerFiles markers,
+            Markers.Wal markers,
             AutoCompaction compaction,
             MemberObservers observers,
             FaultHandler faults)
@@ -237,9 +237,9 @@ public final class RaftMember implements Member, AutoCloseable {
             if (config.cluster().forceNew()) {
                 LogBootstrap.removeOtherMembers(config, environment, machine);
                 engines.forced();
-                Exclusion.DIVERGED.clear(markers, self);
+                markers.readmit(Exclusion.DIVERGED, self);
                 founder.confirm();
-                Exclusion.CLAIMED.clear(markers, self);
+                markers.readmit(Exclusion.CLAIMED, self);
             }
             node = environment
                     .nodes()

@@ -3,6 +3,7 @@ package io.garboard.core.snapshot;
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.Engines;
 import io.garboard.core.datadir.InstallMarker;
+import io.garboard.core.datadir.Markers;
 import io.garboard.core.datadir.Name;
 import io.garboard.core.datadir.Swap;
 import io.garboard.core.storage.AppliedPosition;
@@ -39,7 +40,7 @@ public final class EngineInstaller {
         this.unfinished = InstallMarker.read(dir);
         this.replaceable = dir.has(Name.REPLACEABLE);
         this.rebuilding = dir.has(Name.REBUILD);
-        this.repairing = rebuilding || !dir.suffixes(Name.REPAIRS).isEmpty();
+        this.repairing = rebuilding || dir.markers().hasRepairs();
     }
 
     public DataDir dir() {
@@ -83,9 +84,9 @@ public final class EngineInstaller {
     /** Durable when it returns. */
     public void setReplaceable(boolean on) throws IOException {
         if (on && !replaceable) {
-            dir.add(Name.REPLACEABLE);
+            dir.markers().set(Markers.Flag.REPLACEABLE, true);
         } else if (!on && replaceable) {
-            dir.remove(Name.REPLACEABLE);
+            dir.markers().set(Markers.Flag.REPLACEABLE, false);
         }
         replaceable = on;
     }

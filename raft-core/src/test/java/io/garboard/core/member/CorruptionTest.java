@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.protobuf.ByteString;
+import io.garboard.core.datadir.Exclusion;
+import io.garboard.core.datadir.Markers;
 import io.garboard.core.error.EtcdError;
-import io.garboard.core.member.bootstrap.Exclusion;
 import io.garboard.core.member.state.ClusterSettings;
 import io.garboard.core.raft.Message;
 import io.garboard.core.storage.Tables;
 import io.garboard.core.wal.FileDisk;
-import io.garboard.core.wal.MarkerFiles;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.AlarmMember;
 import io.garboard.etcd.rpc.AlarmType;
@@ -185,7 +185,7 @@ class CorruptionTest {
             TestMember leader = cluster.leader();
             TestMember diverged = cluster.follower();
             assertThat(diverged.read("a")).isNull();
-            MarkerFiles wal = new MarkerFiles(
+            Markers.Wal wal = new Markers.Wal(
                     new FileDisk(), directory.resolve(diverged.name).resolve("wal"));
             Exclusion.check(wal, diverged.id);
 
@@ -201,7 +201,7 @@ class CorruptionTest {
             diverged.start(
                     cluster.links.network(diverged.id),
                     ClusterSettings.join(List.of()).forcedNew());
-            assertThat(Exclusion.of(wal, diverged.id))
+            assertThat(wal.exclusion(diverged.id))
                     .as("after --force-new-cluster")
                     .isNull();
         }

@@ -8,6 +8,7 @@ import io.garboard.core.auth.PlainPasswords;
 import io.garboard.core.compaction.AutoCompaction;
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.MemoryEngines;
+import io.garboard.core.datadir.TestStorage;
 import io.garboard.core.lease.LessorConfig;
 import io.garboard.core.member.state.ClusterSettings;
 import io.garboard.core.member.state.MemberConfig;
@@ -19,7 +20,6 @@ import io.garboard.core.node.RaftNode;
 import io.garboard.core.peer.PeerNetwork;
 import io.garboard.core.quota.SpaceConfig;
 import io.garboard.core.service.MemberMetric;
-import io.garboard.core.startup.TestHost;
 import io.garboard.core.storage.BufferLimits;
 import io.garboard.core.wal.FileDisk;
 import io.garboard.core.wal.WalOptions;
@@ -109,7 +109,7 @@ final class TestMember {
         running = RaftMember.start(
                 config,
                 environment,
-                TestHost.open(dir(), engines.on(environment.disk()), settings),
+                TestStorage.open(dir(), engines.on(environment.disk())),
                 AutoCompaction.off(),
                 MemberObservers.NONE,
                 (reason, cause) -> {

@@ -16,13 +16,13 @@ import io.garboard.backup.RestoreTarget;
 import io.garboard.backup.RevisionBump;
 import io.garboard.backup.TimelineLink;
 import io.garboard.client.MemberClient;
+import io.garboard.config.ErrorText;
 import io.garboard.config.Times;
+import io.garboard.lifecycle.restore.BackupRestoration;
 import io.garboard.proxy.api.BackupRequests;
 import io.garboard.server.config.ConfigException;
-import io.garboard.server.logging.ErrorText;
 import io.garboard.server.plugin.OtherProviders;
-import io.garboard.server.wiring.BackupRestoration;
-import io.garboard.server.wiring.Restoration;
+import io.garboard.server.wiring.OfflineRestore;
 import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -291,10 +291,12 @@ final class BackupCommand {
             long bump = given.orElseGet(needed::auto);
             ChainReader.Result result;
             try (Progress progress = output.progress("to restore")) {
-                result = BackupRestoration.run(member.config(), store, plan, bump, progress::left);
+                result = BackupRestoration.run(OfflineRestore.into(member.config()), store, plan, bump, progress::left);
             }
             report(output, result);
-            Restoration.splitWarning(member.config(), result.savedVoters()).ifPresent(output::warn);
+            OfflineRestore.into(member.config())
+                    .splitWarning(result.savedVoters())
+                    .ifPresent(output::warn);
             needed.warning(bump).ifPresent(output::warn);
             long restored = plan.revision() + bump;
             output.result(

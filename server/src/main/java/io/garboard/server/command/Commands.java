@@ -1,10 +1,10 @@
 package io.garboard.server.command;
 
 import io.garboard.backup.AmbiguousRestoreException;
+import io.garboard.config.ErrorText;
+import io.garboard.config.Printable;
 import io.garboard.server.launch.ExitCode;
 import io.garboard.server.launch.Version;
-import io.garboard.server.logging.ErrorText;
-import io.garboard.server.logging.Printable;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.PrintWriter;

@@ -3,16 +3,16 @@ package io.garboard.server.command;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.garboard.config.CommaLists;
+import io.garboard.core.datadir.Exclusion;
 import io.garboard.core.datadir.KeptCopy;
 import io.garboard.core.datadir.Name;
 import io.garboard.core.datadir.Swap;
-import io.garboard.core.member.bootstrap.Exclusion;
-import io.garboard.core.selfmanaged.ClusterGoal;
-import io.garboard.core.startup.DirState;
-import io.garboard.core.startup.StartFlags;
-import io.garboard.core.startup.StartPolicy;
-import io.garboard.core.startup.Step;
 import io.garboard.core.wal.WalIdentity;
+import io.garboard.lifecycle.selfmanaged.ClusterGoal;
+import io.garboard.lifecycle.startup.DirState;
+import io.garboard.lifecycle.startup.StartFlags;
+import io.garboard.lifecycle.startup.StartPolicy;
+import io.garboard.lifecycle.startup.Step;
 import io.garboard.server.config.BackendOptions;
 import io.garboard.server.config.ConfigException;
 import io.garboard.server.flags.ServerFlags;
@@ -140,7 +140,7 @@ final class InspectCommand implements Callable<Integer> {
                     copy + " has etcd's files from before the import, and is kept until you delete it");
         }
         String next = describe(step, state);
-        if (selfManaged && !state.dir().suffixes(Name.SWITCHING).isEmpty()) {
+        if (selfManaged && !state.dir().markers().switches().isEmpty()) {
             next = "switches to the restore that the member has stopped for. Without that setting: " + next;
         } else if (selfManaged && state.dir().has(Name.SUPERSEDED)) {
             next = "does not serve while the backup store shows that a restore has replaced this data. Otherwise: "

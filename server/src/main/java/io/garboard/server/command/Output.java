@@ -2,7 +2,7 @@ package io.garboard.server.command;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.garboard.server.logging.Printable;
+import io.garboard.config.Printable;
 import java.io.IOException;
 import java.io.PrintWriter;
 import picocli.CommandLine.Model.CommandSpec;

@@ -2,7 +2,7 @@ package io.garboard.server.command;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.garboard.server.logging.Printable;
+import io.garboard.config.Printable;
 import io.garboard.undelete.history.PastState;
 import io.garboard.undelete.names.Selection;
 import io.garboard.undelete.plan.Alternatives;

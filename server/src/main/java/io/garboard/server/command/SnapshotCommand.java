@@ -4,7 +4,8 @@ import io.garboard.client.MemberClient;
 import io.garboard.client.SnapshotSave;
 import io.garboard.core.backup.SavedState;
 import io.garboard.core.backup.SavedState.Summary;
-import io.garboard.server.wiring.Restoration;
+import io.garboard.lifecycle.restore.Restoration;
+import io.garboard.server.wiring.OfflineRestore;
 import io.garboard.server.wiring.SnapshotDecryption;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -147,8 +148,13 @@ final class SnapshotCommand {
                                 + " above the writes since the snapshot plus the bumps of earlier restores"));
         long revision;
         try (Progress progress = output.progress("to restore")) {
-            revision = Restoration.run(
-                    member.config(), file, new Restoration.Options(skipHashCheck, bump), progress::left, output::warn);
+            revision = OfflineRestore.into(member.config())
+                    .run(
+                            file,
+                            OfflineRestore.reader(member.config()),
+                            new Restoration.Options(skipHashCheck, bump),
+                            progress::left,
+                            output::warn);
         }
         output.result(
                 "restored " + file + " into " + member.dataDir() + ": revision=" + revision,
@@ -178,7 +184,7 @@ final class SnapshotCommand {
                     boolean keepProxyEncryption)
             throws IOException {
         long values = output.await(() -> keepProxyEncryption
-                ? Restoration.decrypt(file, target, encryptionConfig, pluginDir)
+                ? SnapshotDecryption.keepingProxies(file, target, encryptionConfig, pluginDir)
                 : SnapshotDecryption.run(file, target, encryptionConfig, pluginDir));
         String state = keepProxyEncryption
                 ? " is in clear except for values that a proxy encrypted"

@@ -2,6 +2,7 @@ package io.garboard.server.command;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.garboard.client.MemberClient;
+import io.garboard.config.ErrorText;
 import io.garboard.console.health.ProblemCode;
 import io.garboard.console.overview.Overviews;
 import io.garboard.console.overview.Splits;
@@ -10,7 +11,6 @@ import io.garboard.console.wire.Finding;
 import io.garboard.console.wire.MemberOverview;
 import io.garboard.console.wire.OverviewResponse;
 import io.garboard.proxy.WaitingListeners;
-import io.garboard.server.logging.ErrorText;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,6 +1,6 @@
 package io.garboard.server.command;
 
-import io.garboard.server.logging.Printable;
+import io.garboard.config.Printable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;

@@ -1,6 +1,6 @@
 package io.garboard.server.config;
 
-import io.garboard.core.selfmanaged.ClusterGoal;
+import io.garboard.lifecycle.selfmanaged.ClusterGoal;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

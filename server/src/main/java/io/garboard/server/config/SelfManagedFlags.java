@@ -2,7 +2,7 @@ package io.garboard.server.config;
 
 import io.garboard.config.Times;
 import io.garboard.core.peer.wire.ManagedMember;
-import io.garboard.core.selfmanaged.ClusterGoal;
+import io.garboard.lifecycle.selfmanaged.ClusterGoal;
 import io.garboard.proxy.tls.PeerTlsConfig;
 import io.garboard.server.flags.Flag;
 import io.garboard.server.flags.FlagValues;

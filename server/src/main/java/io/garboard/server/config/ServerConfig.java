@@ -1,7 +1,9 @@
 package io.garboard.server.config;
 
+import io.garboard.lifecycle.startup.StartFlags;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,5 +38,18 @@ public record ServerConfig(
 
     public ServerConfig {
         warnings = List.copyOf(warnings);
+    }
+
+    /** @param installed the names of all backends, of which {@code found} is the one that {@link #backend} means */
+    public StartFlags startFlags(String found, Set<String> installed) {
+        return new StartFlags(
+                core.name(),
+                found,
+                backendNamed,
+                installed,
+                initialCluster.existing(),
+                core.cluster().forceNew(),
+                core.dropsDamagedRows(),
+                selfManaged == null ? null : selfManaged.first());
     }
 }

@@ -1,6 +1,7 @@
 package io.garboard.server.launch;
 
 import io.garboard.core.datadir.DataDir;
+import io.garboard.core.datadir.Markers;
 import io.garboard.core.datadir.Name;
 import io.garboard.core.datadir.Swap;
 import io.garboard.core.wal.FileDisk;
@@ -44,7 +45,7 @@ public final class DataDirectory implements AutoCloseable {
         try {
             createOwnerOnly(dir.root());
             if (!dir.has(Name.MEMBER)) {
-                dir.add(Name.NEW_HISTORY);
+                dir.markers().set(Markers.Flag.NEW_HISTORY, true);
                 dir.disk().forceDirectory(dir.root());
             }
             lockFile = FileChannel.open(

@@ -1,11 +1,11 @@
 package io.garboard.server.launch;
 
+import io.garboard.config.ErrorText;
 import io.garboard.proxy.SystemdNotification;
 import io.garboard.server.config.ConfigException;
 import io.garboard.server.config.LoggingConfig;
 import io.garboard.server.launch.ServerAssembly.RunningServer;
 import io.garboard.server.launch.ServerProcess.Rehearsal;
-import io.garboard.server.logging.ErrorText;
 import io.garboard.server.logging.LoggingSetup;
 import java.io.IOException;
 import org.slf4j.Logger;

@@ -6,10 +6,9 @@ import io.garboard.core.member.state.ClusterSettings;
 import io.garboard.core.membership.ClusterIdentity;
 import io.garboard.core.peer.PeerDirectory;
 import io.garboard.core.peer.PeerDirectory.RemoteCluster;
-import io.garboard.core.startup.Bootstrap;
-import io.garboard.core.startup.Startup;
-import io.garboard.core.wal.MarkerFiles;
 import io.garboard.core.wal.WalIdentity;
+import io.garboard.lifecycle.startup.Bootstrap;
+import io.garboard.lifecycle.startup.Startup;
 import io.garboard.server.config.ConfigException;
 import io.garboard.server.config.InitialCluster;
 import io.garboard.server.config.ServerConfig;
@@ -18,25 +17,20 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/** Gives the {@code --initial-cluster*} flags to the core's {@link Bootstrap}, with etcd's ids and error texts. */
-final class ClusterBootstrap implements Bootstrap.InitialFlags {
+/** Gives the {@code --initial-cluster*} flags to {@link Bootstrap}, with etcd's ids and error texts. */
+public final class ClusterBootstrap implements Bootstrap.InitialFlags {
 
     private final ClusterSettings rules;
     private final InitialCluster cluster;
 
-    ClusterBootstrap(ServerConfig config) {
+    public ClusterBootstrap(ServerConfig config) {
         this.rules = config.core().cluster();
         this.cluster = config.initialCluster();
     }
 
-    static Bootstrap.Result of(ServerConfig config, Startup.Plan plan, DataDir dir, PeerDirectory directory)
+    public static Bootstrap.Result of(ServerConfig config, Startup.Plan plan, DataDir dir, PeerDirectory directory)
             throws IOException {
-        return Bootstrap.run(
-                plan.identity(),
-                plan.settings(),
-                new ClusterBootstrap(config),
-                new MarkerFiles(dir.disk(), dir.wal()),
-                directory);
+        return Bootstrap.run(plan, config.selfManaged() == null ? new ClusterBootstrap(config) : null, dir, directory);
     }
 
     @Override

@@ -12,6 +12,7 @@ import io.garboard.console.health.PeerCheck;
 import io.garboard.console.health.Problem;
 import io.garboard.console.health.ProblemCode;
 import io.garboard.console.health.ProblemList;
+import io.garboard.console.health.SplitCheck;
 import io.garboard.console.health.VolumeCheck;
 import io.garboard.console.overview.ClusterOverview;
 import io.garboard.console.overview.Facts;
@@ -50,7 +51,7 @@ final class HealthWiring implements AutoCloseable {
 
     private final ServerConfig config;
     private final ProblemList problems;
-    private final WaitingStatus waiting;
+    private final WaitingServer waiting;
     private final List<Check> checks = new CopyOnWriteArrayList<>();
     private final List<Poller> pollers = new ArrayList<>();
     private volatile MetricReader metrics = name -> Map.of();
@@ -61,7 +62,7 @@ final class HealthWiring implements AutoCloseable {
     HealthWiring(ServerConfig config) {
         this.config = config;
         this.problems = new ProblemList(config.core().name(), CLOCK, System::nanoTime);
-        this.waiting = new WaitingStatus(config.proxy().api(), problems);
+        this.waiting = new WaitingServer(config.proxy(), problems);
     }
 
     void start() {
@@ -72,12 +73,7 @@ final class HealthWiring implements AutoCloseable {
         Map<List<String>, Path> tlsFiles = TlsFile.of(config).stream()
                 .collect(Collectors.toMap(file -> List.of(file.use(), file.kind()), TlsFile::path));
         add(new MetricCheck(name -> metrics.series(name), CLOCK, System::nanoTime, tlsFiles));
-        add(found -> foreignCaller
-                .get()
-                .ifPresent(refusal -> found.accept(ProblemCode.CLUSTER_SPLIT
-                        .of("A member of another cluster takes this member for its peer")
-                        .about("peer")
-                        .withError(refusal))));
+        add(new SplitCheck(() -> foreignCaller.get()));
         pollers.add(MemberThreads.system().poll("health", () -> {
             check();
             return 1_000;
@@ -88,6 +84,10 @@ final class HealthWiring implements AutoCloseable {
             volumes.measure();
             return 1_000;
         }));
+    }
+
+    WaitingServer waitingServer() {
+        return waiting;
     }
 
     /** Of two checks that find the same problem, the earlier describes it. */

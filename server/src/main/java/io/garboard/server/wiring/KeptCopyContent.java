@@ -1,16 +1,16 @@
 package io.garboard.server.wiring;
 
+import io.garboard.config.ErrorText;
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.KeptCopy;
 import io.garboard.core.datadir.Name;
 import io.garboard.core.datadir.Swap;
 import io.garboard.core.mvcc.LoadedKeySpace;
 import io.garboard.core.row.Revision;
-import io.garboard.core.startup.DirState;
 import io.garboard.core.storage.Tables;
 import io.garboard.core.wal.BulkFile;
+import io.garboard.lifecycle.startup.DirState;
 import io.garboard.server.config.ConfigException;
-import io.garboard.server.logging.ErrorText;
 import io.garboard.spi.storage.ReadView;
 import io.garboard.spi.storage.RowCursor;
 import io.garboard.spi.storage.StateMachineStorage;

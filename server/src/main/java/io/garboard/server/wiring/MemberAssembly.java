@@ -103,7 +103,7 @@ public final class MemberAssembly implements ServerAssembly {
 
         SelfManagedFlags flags = config.selfManaged();
         SelfManagement managed = flags == null ? null : new SelfManagement(starter, flags, backup, removal);
-        MemberStarter.Started started = managed == null ? starter.start(removal) : managed.start();
+        MemberStarter.Started started = starter.start(managed, removal);
         RaftMember member = started.member();
         MetricsRegistry metrics = started.metrics();
         ProxyServer proxy = null;

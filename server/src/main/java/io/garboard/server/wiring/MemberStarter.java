@@ -1,10 +1,8 @@
 package io.garboard.server.wiring;
 
-import io.garboard.core.cluster.ClusterMember;
-import io.garboard.core.datadir.Name;
-import io.garboard.core.member.MembershipControl;
+import io.garboard.config.ErrorText;
+import io.garboard.core.datadir.Exclusion;
 import io.garboard.core.member.RaftMember;
-import io.garboard.core.member.bootstrap.Exclusion;
 import io.garboard.core.member.bootstrap.MemberStorage;
 import io.garboard.core.member.state.MemberConfig;
 import io.garboard.core.member.state.MemberEnvironment;
@@ -13,10 +11,9 @@ import io.garboard.core.member.state.RemovalListener;
 import io.garboard.core.node.FaultHandler;
 import io.garboard.core.peer.wire.ManagedStatus;
 import io.garboard.core.service.MemberSoftware;
-import io.garboard.core.startup.Bootstrap;
-import io.garboard.core.startup.ManagedStartup;
-import io.garboard.core.startup.Startup;
-import io.garboard.core.wal.WalIdentity;
+import io.garboard.lifecycle.startup.Bootstrap;
+import io.garboard.lifecycle.startup.ManagedStartup;
+import io.garboard.lifecycle.startup.Startup;
 import io.garboard.proxy.WarmUp;
 import io.garboard.proxy.metrics.Durations.Kind;
 import io.garboard.proxy.metrics.MetricsRegistry;
@@ -30,11 +27,9 @@ import io.garboard.server.launch.DataDirectory;
 import io.garboard.server.launch.ExitCode;
 import io.garboard.server.launch.StartException;
 import io.garboard.server.launch.Version;
-import io.garboard.server.logging.ErrorText;
 import io.garboard.spi.storage.StateMachineStorageProvider;
 import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
-import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -55,22 +50,26 @@ record MemberStarter(
 
     record Started(RaftMember member, MetricsRegistry metrics, StateMachineStorageProvider backend) {}
 
-    /** For a member that is not self-managed. */
-    Started start(RemovalListener removal) throws StartException, InterruptedException {
+    /**
+     * Tries plans until the member starts, or fails for another reason than its data.
+     *
+     * @param managed null without {@code --self-managed}
+     */
+    Started start(@Nullable SelfManagement managed, RemovalListener removal)
+            throws StartException, InterruptedException {
         try {
             while (true) {
                 try {
-                    Started started = start(host.startup().next(), () -> null, removal);
-                    followMove(started.member().membership());
-                    listenForPeers(started.member());
-                    return started;
+                    return managed == null
+                            ? settle(start(host.startup().next(), () -> null, removal))
+                            : managed.supervise(start(managed.awaitPlan(), managed::status, managed::removed));
                 } catch (StartException e) {
                     if (!host.startup().recovers(e)) {
                         throw e;
                     }
                 }
             }
-        } catch (IOException e) {
+        } catch (IOException | IllegalArgumentException e) {
             throw failure(e);
         }
     }
@@ -81,30 +80,17 @@ record MemberStarter(
         return urls.equals(List.of("http://localhost:2380")) ? List.of() : urls;
     }
 
-    /** If the others have moved too, only {@code --initial-cluster} tells where they are. */
-    private void followMove(MembershipControl member) {
-        List<String> advertised = advertisedUrls();
-        for (ClusterMember self : member.members()) {
-            if (self.id() == member.status().memberId()
-                    && !advertised.isEmpty()
-                    && Collections.disjoint(advertised, self.peerUrls())) {
-                LOG.warn(
-                        "--initial-advertise-peer-urls is not the member list's {}. If this member has moved, run etcdctl member update {} --peer-urls={}",
-                        self.peerUrls(),
-                        Long.toHexString(self.id()),
-                        String.join(",", advertised));
-                member.alsoDial(config.initialCluster().members());
-            }
-        }
-    }
-
     /** Keeps clients and probes away until a cluster that misses this member has had time to call. */
-    private void listenForPeers(RaftMember member) throws InterruptedException {
+    private Started settle(Started started) throws InterruptedException {
+        RaftMember member = started.member();
+        Bootstrap.followMove(
+                member.membership(), advertisedUrls(), config.initialCluster().members());
         PeerTlsConfig tls = config.proxy().peerTls();
         if (tls != null && tls.trustsCallers() && member.mayHaveLostDisk()) {
             LOG.info("this member is empty and alone: listening for running members before serving");
             TimeUnit.NANOSECONDS.sleep(ManagedStartup.QUIET_NANOS);
         }
+        return started;
     }
 
     private static StartException failure(Exception cause) {
@@ -112,7 +98,7 @@ record MemberStarter(
         return new StartException(ErrorText.of(cause), cause, exitCode);
     }
 
-    Started start(Startup.Plan plan, Supplier<@Nullable ManagedStatus> status, RemovalListener removal)
+    private Started start(Startup.Plan plan, Supplier<@Nullable ManagedStatus> status, RemovalListener removal)
             throws StartException, InterruptedException {
         // Meanwhile the network library is loaded, which the storage does not need.
         MemberStorage storage = openStorage(plan);
@@ -186,21 +172,8 @@ record MemberStarter(
 
     private Bootstrap.Result bootstrap(Startup.Plan plan) throws IOException {
         config.proxy().generateCertificates();
-        WalIdentity identity = plan.identity();
-        Bootstrap.Result result = config.selfManaged() != null && identity != null
-                ? new Bootstrap.Result(identity, plan.settings())
-                : ClusterBootstrap.of(
-                        config,
-                        plan,
-                        data.dir(),
-                        new RemoteMembers(config.proxy().peerTls()));
-        // Backups of older releases are this state's own only if they are newer than that file.
-        if (result.settings().forceNew()) {
-            data.dir().add(Name.NEW_HISTORY);
-        } else if (!result.settings().remotes().isEmpty()) {
-            data.dir().remove(Name.NEW_HISTORY);
-        }
-        return result;
+        return ClusterBootstrap.of(
+                config, plan, data.dir(), new RemoteMembers(config.proxy().peerTls()));
     }
 
     private static void closeAfter(Exception failure, MemberStorage storage) {

@@ -1,30 +1,27 @@
 package io.garboard.server.wiring;
 
+import io.garboard.config.ErrorText;
 import io.garboard.console.health.Problem;
 import io.garboard.console.health.ProblemCode;
 import io.garboard.core.member.state.RemovalListener;
+import io.garboard.core.peer.Survey;
 import io.garboard.core.peer.wire.ManagedStatus;
-import io.garboard.core.selfmanaged.Reconciler;
-import io.garboard.core.selfmanaged.Survey;
-import io.garboard.core.selfmanaged.Waiting;
-import io.garboard.core.startup.ManagedStartup;
-import io.garboard.core.startup.Startup;
-import io.garboard.core.wal.WalIdentity;
-import io.garboard.proxy.StartTimeoutExtension;
-import io.garboard.proxy.StartupProbes;
+import io.garboard.lifecycle.restore.StoreBackups;
+import io.garboard.lifecycle.selfmanaged.Action;
+import io.garboard.lifecycle.selfmanaged.Reconciler;
+import io.garboard.lifecycle.selfmanaged.Waiting;
+import io.garboard.lifecycle.startup.ManagedStartup;
+import io.garboard.lifecycle.startup.Startup;
 import io.garboard.proxy.metrics.MetricsRegistry;
 import io.garboard.proxy.peer.PeerSurveys;
-import io.garboard.proxy.peer.WaitingPeerListener;
 import io.garboard.server.config.Departure;
 import io.garboard.server.config.SelfManagedFlags;
 import io.garboard.server.config.ServerConfig;
 import io.garboard.server.launch.StartException;
-import io.garboard.server.logging.ErrorText;
 import io.garboard.server.wiring.MemberStarter.Started;
 import io.garboard.spi.storage.StorageException;
 import io.micrometer.core.instrument.Gauge;
 import java.io.IOException;
-import java.security.SecureRandom;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -38,7 +35,6 @@ import org.slf4j.LoggerFactory;
 final class SelfManagement implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(SelfManagement.class);
-    private static final WalIdentity NO_MEMBER = new WalIdentity(1, 1);
 
     /** The chart allows a Pod three minutes to stop. */
     private static final long LEAVE_SECONDS = 150;
@@ -65,56 +61,31 @@ final class SelfManagement implements AutoCloseable {
         this.flags = flags;
         this.restart = restart;
         this.departure = new Departure(flags);
-        this.backups = new StoreBackups(config, starter.data(), starter.host(), backup);
+        ServerHost host = starter.host();
+        this.backups =
+                new StoreBackups(starter.data().dir(), backup.store(), backup.changesEvery(), host, host.environment());
         try {
-            this.startup = new ManagedStartup(
-                    starter.host().startup(), departure, backups, new SecureRandom(), System::nanoTime);
+            this.startup = new ManagedStartup(host.startup(), departure, backups, host.environment());
         } catch (IOException e) {
             throw new StartException(ErrorText.of(e), e);
         }
+        host.health().add(this::check);
     }
 
     /** Waits for as long as the member may not start. */
-    Started start() throws StartException, InterruptedException {
-        starter.host().health().add(this::check);
-        try {
-            while (true) {
-                Startup.Plan plan = startup.next(null);
-                try {
-                    return supervise(starter.start(plan == null ? awaitPlan() : plan, this::status, this::removed));
-                } catch (StartException e) {
-                    if (!startup.recovers(e)) {
-                        throw e;
-                    }
-                }
-            }
-        } catch (IOException | IllegalArgumentException e) {
-            throw new StartException(ErrorText.of(e), e);
+    Startup.Plan awaitPlan() throws IOException, InterruptedException {
+        Startup.Plan plan = startup.next(null);
+        if (plan != null) {
+            return plan;
         }
-    }
-
-    @SuppressWarnings("try") // two of the resources are only held
-    private Startup.Plan awaitPlan() throws IOException, InterruptedException {
         starter.warmUp().await();
         config.proxy().generateCertificates();
         MetricsRegistry metrics = new MetricsRegistry();
         register(metrics);
         starter.copies().register(metrics);
         starter.host().health().register(metrics);
-        try (StartTimeoutExtension systemd = new StartTimeoutExtension(System.getenv("NOTIFY_SOCKET"));
-                StartupProbes probes = new StartupProbes(config.proxy().api(), this::readiness, metrics);
-                WaitingPeerListener listener =
-                        new WaitingPeerListener(config.proxy().peers(NO_MEMBER), startup::status, startup::contacted)) {
-            startup.contacted(List.of());
-            while (true) {
-                Startup.Plan plan = startup.next(surveys().ask(startup.targets(), 0, startup.joinRequest()));
-                if (plan != null) {
-                    return plan;
-                }
-                Thread.sleep(Reconciler.TICK_MILLIS);
-                listener.reloadTls();
-            }
-        }
+        WaitingServer server = starter.host().health().waitingServer();
+        return server.hold(this::readiness, metrics, () -> server.await(startup));
     }
 
     /** Made on demand: a single member never asks anybody. */
@@ -125,10 +96,12 @@ final class SelfManagement implements AutoCloseable {
         return surveys;
     }
 
-    private Started supervise(Started started) throws IOException {
+    Started supervise(Started started) throws IOException {
         Reconciler running;
         try {
-            backups.running(started.member());
+            backups.running(
+                    BackupWiring.saved(started.member(), starter.data()),
+                    started.member().header().getRevision());
             departure.running();
             running = startup.started(started.member().membership(), this::restart);
         } catch (IOException e) {
@@ -201,7 +174,8 @@ final class SelfManagement implements AutoCloseable {
         }
     }
 
-    private @Nullable ManagedStatus status() {
+    @Nullable
+    ManagedStatus status() {
         Reconciler running = reconciler;
         return running == null ? null : running.status();
     }
@@ -209,6 +183,14 @@ final class SelfManagement implements AutoCloseable {
     private @Nullable Waiting waiting() {
         Reconciler running = reconciler;
         return running == null ? startup.waiting() : running.waiting();
+    }
+
+    private @Nullable Waiting ignoredSetting() {
+        if (flags.hasEmptySetting()) {
+            return new Waiting(Waiting.Reason.CONFIGURATION, "its values are empty").then(Action.CORRECT_SETTING);
+        }
+        Reconciler running = reconciler;
+        return running == null ? null : running.ignoredSetting();
     }
 
     /** Why the member is not ready; empty if this part has no objection. */
@@ -223,11 +205,11 @@ final class SelfManagement implements AutoCloseable {
     private void check(Consumer<Problem> found) {
         Waiting waiting = waiting();
         if (waiting != null) {
-            String[] causeAndStep = waiting.text().split("\\. ", 2);
-            ProblemCode code =
-                    waiting.reason() == Waiting.Reason.NO_QUORUM ? ProblemCode.NO_QUORUM : ProblemCode.MEMBER_WAITING;
-            Problem problem = code.of("Not ready (" + waiting.reason().label() + "): " + causeAndStep[0]);
-            found.accept(causeAndStep.length == 2 ? problem.withNextStep(causeAndStep[1] + ".") : problem);
+            found.accept(waiting.problem());
+        }
+        Waiting ignored = ignoredSetting();
+        if (ignored != null) {
+            found.accept(ignored.ignoredSetting());
         }
         String error = departure.clusterFileError();
         if (!error.isEmpty()) {
@@ -239,10 +221,7 @@ final class SelfManagement implements AutoCloseable {
         Gauge.builder("garboard_self_managed_leave_file_members", departure::announcedSize)
                 .description("Members that --leave-file names; 0 without a valid file.")
                 .register(metrics.meters());
-        Gauge.builder("garboard_self_managed_setting_ignored", () -> {
-                    Reconciler running = reconciler;
-                    return flags.hasEmptySetting() || (running != null && running.ignoresSetting()) ? 1 : 0;
-                })
+        Gauge.builder("garboard_self_managed_setting_ignored", () -> ignoredSetting() == null ? 0 : 1)
                 .description("1 while a restore or continue-from setting has no effect; the log says why.")
                 .register(metrics.meters());
         for (Waiting.Reason reason : Waiting.Reason.values()) {
@@ -257,7 +236,7 @@ final class SelfManagement implements AutoCloseable {
         }
     }
 
-    private void removed(String reason) {
+    void removed(String reason) {
         try {
             Reconciler.recordRemoval(starter.data().dir());
         } catch (IOException e) {

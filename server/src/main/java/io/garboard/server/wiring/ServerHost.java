@@ -1,36 +1,42 @@
 package io.garboard.server.wiring;
 
+import io.garboard.config.ErrorText;
+import io.garboard.core.command.EncryptionState;
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.Engines;
-import io.garboard.core.startup.DirState;
-import io.garboard.core.startup.EngineConversion;
-import io.garboard.core.startup.StartFlags;
-import io.garboard.core.startup.Startup;
-import io.garboard.proxy.StartTimeoutExtension;
-import io.garboard.proxy.StartupProbes;
+import io.garboard.core.peer.wire.StagedRestore;
+import io.garboard.encryption.member.RestoredEncryption;
+import io.garboard.lifecycle.restore.StoreBackups;
+import io.garboard.lifecycle.selfmanaged.Waiting;
+import io.garboard.lifecycle.startup.DirState;
+import io.garboard.lifecycle.startup.EngineConversion;
+import io.garboard.lifecycle.startup.EtcdImport;
+import io.garboard.lifecycle.startup.StartEnvironment;
+import io.garboard.lifecycle.startup.StartFlags;
+import io.garboard.lifecycle.startup.Startup;
 import io.garboard.proxy.WarmUp;
 import io.garboard.server.config.ConfigException;
-import io.garboard.server.config.SelfManagedFlags;
 import io.garboard.server.config.ServerConfig;
 import io.garboard.server.launch.DataDirectory;
 import io.garboard.server.launch.ServerAssembly;
 import io.garboard.server.launch.StartException;
-import io.garboard.server.logging.ErrorText;
 import io.garboard.server.plugin.BackendCatalog;
 import io.garboard.spi.storage.StateMachineStorageProvider;
 import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.FileSystemException;
+import java.nio.file.Path;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Gives {@link Startup} the server's flags, backends and files. Confined to the starting thread. */
-final class ServerHost implements Startup.Host {
+final class ServerHost implements Startup.Host, StoreBackups.Host {
 
     private static final Logger LOG = LoggerFactory.getLogger(ServerHost.class);
 
@@ -41,6 +47,7 @@ final class ServerHost implements Startup.Host {
     private final DataDir dir;
     private final Startup startup;
     private final HealthWiring health;
+    private final StartEnvironment environment = StartEnvironment.system();
     private @Nullable DataDirectory data;
     private boolean checked;
 
@@ -51,21 +58,16 @@ final class ServerHost implements Startup.Host {
         this.catalog = BackendCatalog.load(config.pluginDir());
         this.backends = ConfiguredBackends.of(config, catalog);
         this.dir = DataDirectory.at(config.dataDir(), config.walDir());
-        SelfManagedFlags managed = config.selfManaged();
-        StartFlags flags = new StartFlags(
-                config.core().name(),
-                catalog.find(config.backend()).name(),
-                config.backendNamed(),
-                catalog.names(),
-                config.initialCluster().existing(),
-                config.core().cluster().forceNew(),
-                config.core().dropsDamagedRows(),
-                managed == null ? null : managed.first());
+        StartFlags flags = config.startFlags(catalog.find(config.backend()).name(), catalog.names());
         this.startup = new Startup(dir, flags, config.core().cluster(), this);
     }
 
     HealthWiring health() {
         return health;
+    }
+
+    StartEnvironment environment() {
+        return environment;
     }
 
     Startup startup() {
@@ -127,9 +129,36 @@ final class ServerHost implements Startup.Host {
 
     @Override
     public void importEtcd() throws IOException {
-        EtcdImport etcd = new EtcdImport(config, dir);
-        etcd.check();
-        change(etcd::activity, () -> etcd.run(engines(config.backend())));
+        EtcdImport.check(dir);
+        AtomicReference<@Nullable EtcdImport> running = new AtomicReference<>();
+        change(() -> activity(running.get()), () -> {
+            try (EtcdImport etcd = new EtcdImport(
+                    dir,
+                    config.core().name(),
+                    engines(config.backend()),
+                    bytes -> Preflight.checkQuota(config, bytes),
+                    environment)) {
+                running.set(etcd);
+                if (etcd.next(null) == null) {
+                    var unused = health.waitingServer().await(etcd);
+                }
+            }
+        });
+    }
+
+    private static String activity(@Nullable EtcdImport etcd) {
+        Waiting waiting = etcd == null ? null : etcd.waiting();
+        return waiting == null ? "importing etcd's data" : "waiting: " + waiting.text();
+    }
+
+    @Override
+    public void checkKeys(EncryptionState state) throws IOException {
+        EncryptionWiring.checkKeys(state, RestoredEncryption.neededKeys(state), config);
+    }
+
+    @Override
+    public StagedRestore beside(Path scratch, StoreBackups.Staging staging) throws IOException {
+        return SideRestore.run(Objects.requireNonNull(data), scratch, staging::run);
     }
 
     @Override
@@ -157,7 +186,6 @@ final class ServerHost implements Startup.Host {
     }
 
     /** Checks the configuration first, and keeps the kubelet and systemd waiting meanwhile. */
-    @SuppressWarnings("try") // the resources are only held
     private void change(Supplier<String> activity, Change change) throws IOException {
         try {
             warmUp.await();
@@ -165,15 +193,16 @@ final class ServerHost implements Startup.Host {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException("interrupted before " + activity.get());
         }
-        try (StartTimeoutExtension systemd = new StartTimeoutExtension(System.getenv("NOTIFY_SOCKET"))) {
-            Preflight.check(config);
-            checked = true;
-            try (StartupProbes probes = new StartupProbes(config.proxy().api(), activity, null)) {
-                health.activity(activity);
+        Preflight.check(config);
+        checked = true;
+        health.activity(activity);
+        try {
+            var unused = health.waitingServer().hold(activity, null, () -> {
                 change.run();
-            } finally {
-                health.activity(() -> "");
-            }
+                return true;
+            });
+        } finally {
+            health.activity(() -> "");
         }
     }
 }

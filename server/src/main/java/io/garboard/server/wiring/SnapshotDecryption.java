@@ -8,7 +8,9 @@ import io.garboard.encryption.member.StateDecryption;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcdproxy.encryption.ProxyDecryption;
 import io.garboard.etcdproxy.encryption.ProxyKeys;
+import io.garboard.server.config.ConfigException;
 import io.garboard.server.plugin.OfflineKeys;
+import io.garboard.server.plugin.OtherProviders;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -43,6 +45,16 @@ public final class SnapshotDecryption {
             snapshot.copy(target, row -> decryption.rewrite(row, file));
             // The copy makes two passes, the first to size the file.
             return decryption.decrypted / 2;
+        }
+    }
+
+    /** The same, but leaves what a proxy has encrypted. */
+    public static long keepingProxies(Path file, Path target, Path encryptionConfig, @Nullable Path pluginDir)
+            throws IOException {
+        try (SavedState state = SavedState.open(file, false)) {
+            return EncryptionWiring.decrypt(state, target, encryptionConfig, OtherProviders.keyServices(pluginDir));
+        } catch (ConfigException e) {
+            throw new IOException(e.getMessage(), e);
         }
     }
 

@@ -49,7 +49,7 @@ class ArchitectureTest {
         Matcher module = Pattern.compile("<module>(.*)</module>").matcher(Files.readString(Path.of("../pom.xml")));
         while (module.find()) {
             String pom = Files.readString(Path.of("..", module.group(1), "pom.xml"));
-            if (Pattern.compile("<artifactId>(raft-core|proxy|backup|server)<")
+            if (Pattern.compile("<artifactId>(raft-core|proxy|backup|lifecycle|server)<")
                     .matcher(pom)
                     .find()) {
                 users.add(module.group(1));
@@ -57,6 +57,6 @@ class ArchitectureTest {
         }
         assertThat(users)
                 .filteredOn(name -> !name.startsWith("testing/"))
-                .containsExactlyInAnyOrder("raft-core", "ops/backup", "proxy", "server");
+                .containsExactlyInAnyOrder("raft-core", "ops/backup", "ops/lifecycle", "proxy", "server");
     }
 }

@@ -6,7 +6,11 @@ import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaMethodCall;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import io.garboard.core.datadir.DataDir;
+import io.garboard.core.datadir.Markers;
+import io.garboard.core.datadir.Swap;
 import io.garboard.core.wal.Disk;
+import io.garboard.core.wal.MarkerFiles;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -15,7 +19,7 @@ import java.util.stream.Stream;
 /** Keeps the rules about a member's files in one place. */
 class DataSafetyRules {
 
-    private static final String[] MEMBER = {"io.garboard.core..", "io.garboard.server.."};
+    private static final String[] MEMBER = {"io.garboard.core..", "io.garboard.lifecycle..", "io.garboard.server.."};
 
     private static final DescribedPredicate<JavaMethodCall> DELETES_OR_MOVES = DescribedPredicate.describe(
             "deletes or moves a file",
@@ -55,9 +59,22 @@ class DataSafetyRules {
     @ArchTest
     static final ArchRule decidingTouchesNoFile = noClasses()
             .that()
-            .haveNameMatching(".*\\.startup\\.(StartPolicy|ClusterPolicy)")
+            .haveNameMatching(".*\\.startup\\.\\w+Policy")
             .should()
             .callMethodWhere(DescribedPredicate.describe(
                     "can fail with an IOException",
                     call -> call.getTarget().getThrowsClause().containsType(IOException.class)));
+
+    @ArchTest
+    static final ArchRule markersHaveOneOwner = noClasses()
+            .that()
+            .doNotBelongToAnyOf(Markers.class, Swap.class, DataDir.class, MarkerFiles.class)
+            .should()
+            .dependOnClassesThat()
+            .belongToAnyOf(MarkerFiles.class)
+            .orShould()
+            .callMethodWhere(DescribedPredicate.describe(
+                    "changes a marker by its name",
+                    call -> call.getTargetOwner().isEquivalentTo(DataDir.class)
+                            && call.getName().matches("add|remove.*|suffixes")));
 }

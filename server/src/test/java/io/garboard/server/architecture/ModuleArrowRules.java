@@ -32,6 +32,7 @@ class ModuleArrowRules {
     private static final String BACKUP = "io.garboard.backup..";
     private static final String S3 = "io.garboard.backup.s3..";
     private static final String CONSOLE = "io.garboard.console..";
+    private static final String LIFECYCLE = "io.garboard.lifecycle..";
     private static final String MIGRATION = "io.garboard.migration..";
     private static final String UNDELETE = "io.garboard.undelete..";
     private static final String KUBERNETES = "io.garboard.kubernetes..";
@@ -231,4 +232,16 @@ class ModuleArrowRules {
             .should()
             .dependOnClassesThat()
             .resideInAPackage(SERVER);
+
+    @ArchTest
+    static final ArchRule onlyTheServerUsesTheLifecycle = noClasses()
+            .that()
+            .resideOutsideOfPackages(LIFECYCLE, SERVER)
+            .should()
+            .dependOnClassesThat()
+            .resideInAPackage(LIFECYCLE);
+
+    @ArchTest
+    static final ArchRule theLifecycleHasNoCycles =
+            slices().matching("io.garboard.lifecycle.(*)..").should().beFreeOfCycles();
 }

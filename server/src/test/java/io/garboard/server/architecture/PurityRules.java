@@ -7,11 +7,14 @@ import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.sli
 
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import io.garboard.core.wal.FileDisk;
+import io.garboard.lifecycle.startup.StartEnvironment;
 import java.io.File;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.security.SecureRandom;
 import java.time.Clock;
+import java.time.Instant;
 import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.UUID;
@@ -86,4 +89,18 @@ class PurityRules {
     @ArchTest
     static final ArchRule noCyclesBetweenPackages =
             slices().matching("io.garboard.core.(*)..").should().beFreeOfCycles();
+
+    @ArchTest
+    static final ArchRule theLifecycleIsGivenItsEnvironment = noClasses()
+            .that()
+            .resideInAPackage("io.garboard.lifecycle..")
+            .and()
+            .doNotBelongToAnyOf(StartEnvironment.class)
+            .should()
+            .callMethod(System.class, "nanoTime")
+            .orShould()
+            .callMethod(Instant.class, "now")
+            .orShould()
+            .dependOnClassesThat()
+            .belongToAnyOf(SecureRandom.class, FileDisk.class);
 }

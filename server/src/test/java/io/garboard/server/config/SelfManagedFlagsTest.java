@@ -3,7 +3,7 @@ package io.garboard.server.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.garboard.core.selfmanaged.ClusterGoal;
+import io.garboard.lifecycle.selfmanaged.ClusterGoal;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;

@@ -5,12 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.Engines;
+import io.garboard.core.datadir.Markers;
 import io.garboard.core.datadir.Name;
 import io.garboard.core.member.bootstrap.LogBootstrap;
-import io.garboard.core.startup.DirState;
-import io.garboard.core.startup.StartFlags;
-import io.garboard.core.startup.Startup;
 import io.garboard.core.wal.FileDisk;
+import io.garboard.lifecycle.startup.DirState;
+import io.garboard.lifecycle.startup.StartFlags;
+import io.garboard.lifecycle.startup.Startup;
 import io.garboard.proxy.WarmUp;
 import io.garboard.server.config.ConfigLoader;
 import io.garboard.server.config.ServerConfig;
@@ -175,7 +176,7 @@ class ServerHostTest {
 
                     @Override
                     public void lock() throws IOException {
-                        dir.add(Name.LOCK);
+                        dir.markers().set(Markers.Flag.LOCK, true);
                     }
                 });
 
@@ -198,7 +199,7 @@ class ServerHostTest {
     }
 
     private void restoreAs(String... flags) throws Exception {
-        Restoration.make(config(flags), 0, (engine, work) -> 1);
+        OfflineRestore.into(config(flags)).make(0, (engine, work) -> 1);
     }
 
     /** What a plug-in shows when an option that names its database is missing or wrong. */

@@ -44,10 +44,6 @@ public final class MetricCheck implements Check {
                     0,
                     ProblemCode.BACKUP_STORE_SHARED.of(
                             "The backup store holds another lineage, so no restore is automatic")),
-            gauge(
-                    "garboard_self_managed_setting_ignored",
-                    0,
-                    ProblemCode.SETTING_IGNORED.of("A restore or continue-from setting has no effect")),
             gauge("garboard_kept_copies", 0, ProblemCode.DATA_SET_ASIDE.of("Data was set aside, and takes disk space")),
             gauge(
                     "etcd_debugging_mvcc_slow_watcher_total",

@@ -41,6 +41,7 @@ public record Problem(ProblemCode code, String subject, String text, String next
                 .setText(shortened(text))
                 .setError(shortened(error))
                 .setErrorKind(errorKind)
+                .setSubject(shortened(subject))
                 .setAdvice(nextStep)
                 .setCommand(code.command())
                 .setRunbook(code.runbook())

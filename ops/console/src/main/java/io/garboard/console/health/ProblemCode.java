@@ -172,7 +172,7 @@ public enum ProblemCode {
             Severity.WARNING,
             120,
             "self-managed.md#decisions",
-            "The log says whether it is rejected, or what it waits for."),
+            "Correct or remove the setting, or supply what it waits for."),
     BACKUP_GAP(
             Severity.WARNING,
             0,

@@ -106,10 +106,12 @@ final class Causes {
                 .orElse(LinkError.Kind.OTHER);
     }
 
-    /** By the text, which is the same in every release. */
+    /** Members of c9857fa0 and earlier send no subject, but begin the text with it. */
     private static boolean isDown(Finding finding, Set<String> names) {
         return (is(finding, ProblemCode.MEMBER_DOWN) || is(finding, ProblemCode.LEARNER_DOWN))
-                && names.stream().anyMatch(name -> finding.getText().startsWith(name + " is unreachable at "));
+                && (finding.getSubject().isEmpty()
+                        ? names.stream().anyMatch(name -> finding.getText().startsWith(name + " is unreachable at "))
+                        : names.contains(finding.getSubject()));
     }
 
     private static boolean is(Finding finding, ProblemCode code) {

@@ -1,11 +1,10 @@
 package io.garboard.core.member.bootstrap;
 
 import io.garboard.core.cluster.ClusterMember;
-import io.garboard.core.datadir.Name;
+import io.garboard.core.datadir.Markers;
 import io.garboard.core.membership.ClusterMembership;
 import io.garboard.core.membership.HistoryOrigin;
-import io.garboard.core.peer.wire.EtcdPosition;
-import io.garboard.core.wal.MarkerFiles;
+import io.garboard.core.raft.LogPosition;
 import java.io.IOException;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -19,47 +18,35 @@ import org.jspecify.annotations.Nullable;
  */
 public final class KnownHistory {
 
-    private static final String STARTED = Name.STARTED.text();
-    private static final String ORIGIN = Name.ORIGIN.text();
-
-    private final MarkerFiles markers;
+    private final Markers.Wal markers;
     private final ClusterMembership cluster;
-    private final Set<String> started = ConcurrentHashMap.newKeySet();
-    private final @Nullable EtcdPosition imported;
+    private final Set<Long> started = ConcurrentHashMap.newKeySet();
+    private final @Nullable LogPosition imported;
     private volatile HistoryOrigin origin = HistoryOrigin.UNKNOWN;
 
     /** @throws IOException if the engine and the WAL belong to different histories */
-    public KnownHistory(MarkerFiles markers, ClusterMembership cluster) throws IOException {
+    public KnownHistory(Markers.Wal markers, ClusterMembership cluster) throws IOException {
         this.markers = markers;
         this.cluster = cluster;
-        imported = ImportMarker.read(markers);
-        started.addAll(markers.suffixes(STARTED));
-        origin = markers.suffixes(ORIGIN).stream()
-                .map(HistoryOrigin::parse)
-                .reduce(HistoryOrigin.UNKNOWN, HistoryOrigin::or);
+        imported = markers.imported();
+        started.addAll(markers.started());
+        origin = markers.origin();
         if (origin.conflictsWith(cluster.origin())) {
             throw WalBinding.mismatch(markers);
         }
-    }
-
-    /** For a directory in which a new WAL begins. */
-    static void clear(MarkerFiles markers) throws IOException {
-        markers.removeAll(STARTED);
-        markers.removeAll(ORIGIN);
-        markers.removeAll(Name.IMPORTED_AT.text());
     }
 
     /** Records what has been applied since the last call; durable when it returns. */
     public void record() throws IOException {
         HistoryOrigin applied = origin();
         if (!applied.equals(origin)) {
-            markers.add(ORIGIN + applied);
+            markers.addOrigin(applied);
             origin = applied;
         }
         for (ClusterMember member : cluster.members()) {
-            String id = Long.toHexString(member.id());
+            long id = member.id();
             if (member.isStarted() && !started.contains(id)) {
-                markers.add(STARTED + id);
+                markers.addStarted(id);
                 started.add(id);
             }
         }
@@ -70,12 +57,12 @@ public final class KnownHistory {
     }
 
     /** Null unless this member has taken part in an import. */
-    public @Nullable EtcdPosition imported() {
+    public @Nullable LogPosition imported() {
         return imported;
     }
 
     public boolean isStarted(long memberId) {
         ClusterMember member = cluster.member(memberId);
-        return (member != null && member.isStarted()) || started.contains(Long.toHexString(memberId));
+        return (member != null && member.isStarted()) || started.contains(memberId);
     }
 }

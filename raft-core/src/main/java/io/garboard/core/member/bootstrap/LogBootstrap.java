@@ -54,45 +54,38 @@ public final class LogBootstrap {
     }
 
     /**
-     * Creates the WAL of a restored member, with its initial membership.
+     * Creates the WAL of a restored or imported member, with its initial membership.
      *
      * @param directory must not hold a WAL
      * @param founders must be the same on every member
+     * @param commands encoded; they complete the state
      */
-    public static void create(Path directory, WalIdentity identity, List<ClusterMember> founders) throws IOException {
-        create(directory, identity, founders, List.of());
-    }
-
-    /** The same for an imported member, whose state these encoded commands complete. */
-    public static void create(Path directory, WalIdentity identity, List<ClusterMember> founders, List<byte[]> commands)
+    public static void create(
+            WalEnvironment environment,
+            Path directory,
+            WalIdentity identity,
+            List<ClusterMember> founders,
+            List<byte[]> commands)
             throws IOException {
         NodeLog.create(
-                system(), directory, identity, WalOptions.DEFAULT.withSmallSegments(), commands, founding(founders));
+                environment, directory, identity, WalOptions.DEFAULT.withSmallSegments(), commands, founding(founders));
     }
 
     /** Creates the WAL of a member that gets everything from its leader. */
-    public static void createEmpty(Path directory, WalIdentity identity) throws IOException {
-        NodeLog.createEmpty(system(), directory, identity, WalOptions.DEFAULT.withSmallSegments());
-    }
-
-    private static WalEnvironment system() {
-        MemberEnvironment environment = MemberEnvironment.system();
-        return new WalEnvironment(environment.disk(), environment.random());
+    public static void createEmpty(WalEnvironment environment, Path directory, WalIdentity identity)
+            throws IOException {
+        NodeLog.createEmpty(environment, directory, identity, WalOptions.DEFAULT.withSmallSegments());
     }
 
     /** The last index in a stopped member's WAL, or the last that it acknowledged and has lost. */
-    public static long lastIndex(Path directory) throws IOException {
-        MemberEnvironment environment = MemberEnvironment.system();
+    public static long lastIndex(WalEnvironment environment, Path directory) throws IOException {
         WalIdentity identity = WriteAheadLog.identity(environment.disk(), directory);
         if (identity == null) {
             throw new IOException(
                     "there is no WAL in " + directory + ": if the member ran with --wal-dir, copy its files here");
         }
-        try (WriteAheadLog log = WriteAheadLog.open(
-                new WalEnvironment(environment.disk(), environment.random()),
-                directory,
-                identity,
-                WalOptions.DEFAULT.withSmallSegments())) {
+        try (WriteAheadLog log =
+                WriteAheadLog.open(environment, directory, identity, WalOptions.DEFAULT.withSmallSegments())) {
             return Math.max(log.lastIndex(), log.hardState().missing().index());
         }
     }

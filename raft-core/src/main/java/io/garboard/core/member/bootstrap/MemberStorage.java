@@ -2,10 +2,10 @@ package io.garboard.core.member.bootstrap;
 
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.Engines;
+import io.garboard.core.datadir.Markers;
 import io.garboard.core.datadir.Name;
 import io.garboard.core.snapshot.EngineInstaller;
 import io.garboard.core.storage.LocalRows;
-import io.garboard.core.wal.MarkerFiles;
 import io.garboard.core.wal.WalIdentity;
 import io.garboard.spi.storage.StateMachineStorage;
 import io.garboard.spi.storage.StorageException;
@@ -53,7 +53,7 @@ public final class MemberStorage {
         try {
             if (verify || dir.has(Name.VERIFY)) {
                 LocalRows.delete(engine);
-                dir.remove(Name.VERIFY);
+                dir.markers().set(Markers.Flag.VERIFY, false);
             }
         } catch (IOException e) {
             engine.close();
@@ -95,7 +95,7 @@ public final class MemberStorage {
         for (Throwable cause = failure; installer != null && cause != null; cause = cause.getCause()) {
             if (cause instanceof StorageException e && e.kind() == StorageException.Kind.CORRUPT) {
                 try {
-                    installer.dir().add(e.isDamage() ? Name.CORRUPT : Name.VERIFY);
+                    installer.dir().markers().set(e.isDamage() ? Markers.Flag.CORRUPT : Markers.Flag.VERIFY, true);
                 } catch (IOException unwritable) {
                     failure.addSuppressed(unwritable);
                 }
@@ -107,12 +107,12 @@ public final class MemberStorage {
     /** The member has left its cluster, so nobody will supply what a repair has set aside: those copies stay. */
     public void forced() throws IOException {
         if (installer != null) {
-            installer.dir().removeAll(Name.REPAIRS);
+            installer.dir().markers().clearRepairs();
         }
     }
 
     /** Checks that the engine and this WAL belong together. */
-    public void bind(MarkerFiles wal, WalIdentity owner, RandomGenerator random) throws IOException, StorageException {
+    public void bind(Markers.Wal wal, WalIdentity owner, RandomGenerator random) throws IOException, StorageException {
         String id = WalBinding.check(engine, wal, owner, random);
         if (installer != null) {
             installer.setWalId(id);

@@ -1,9 +1,8 @@
 package io.garboard.core.member.bootstrap;
 
 import io.garboard.core.cluster.ClusterMember;
-import io.garboard.core.datadir.Name;
+import io.garboard.core.datadir.Markers;
 import io.garboard.core.membership.ClusterMembership;
-import io.garboard.core.wal.MarkerFiles;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -14,27 +13,27 @@ import java.util.function.BooleanSupplier;
  */
 public final class SoleFounder {
 
-    private final MarkerFiles markers;
+    private final Markers.Wal markers;
     private final ClusterMembership cluster;
     private final long memberId;
     private final BooleanSupplier isEmpty;
     private volatile boolean foundedAlone;
 
     /** @param isEmpty whether no client has ever written a key */
-    public SoleFounder(MarkerFiles markers, ClusterMembership cluster, long memberId, BooleanSupplier isEmpty)
+    public SoleFounder(Markers.Wal markers, ClusterMembership cluster, long memberId, BooleanSupplier isEmpty)
             throws IOException {
         this.markers = markers;
         this.cluster = cluster;
         this.memberId = memberId;
         this.isEmpty = isEmpty;
-        this.foundedAlone = markers.contains(Name.FOUNDED_ALONE.text());
+        this.foundedAlone = markers.isBootstrappedAlone();
     }
 
     /** The operator has vouched for this cluster, by adding a member or by forcing it. Durable when it returns. */
     public void confirm() throws IOException {
         if (foundedAlone) {
             foundedAlone = false;
-            markers.remove(Name.FOUNDED_ALONE.text());
+            markers.setBootstrappedAlone(false);
         }
     }
 

@@ -2,11 +2,10 @@ package io.garboard.core.member.bootstrap;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import io.garboard.core.datadir.Name;
+import io.garboard.core.datadir.Markers;
 import io.garboard.core.storage.AppliedPosition;
 import io.garboard.core.storage.LocalRows;
 import io.garboard.core.storage.Tables;
-import io.garboard.core.wal.MarkerFiles;
 import io.garboard.core.wal.UnusableDataException;
 import io.garboard.core.wal.WalIdentity;
 import io.garboard.core.wal.WriteAheadLog;
@@ -17,9 +16,6 @@ import io.garboard.spi.storage.WriteBatch;
 import java.io.IOException;
 import java.util.List;
 import java.util.random.RandomGenerator;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Ties an engine to its WAL by a random id that both carry. Indexes and member ids repeat after a restore, so they cannot.
@@ -28,20 +24,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WalBinding {
 
-    private static final String ID = Name.WAL_ID.text();
-
-    /** A copy of what the segment headers say, for when none of them is readable. */
-    private static final String OWNER = Name.OWNER.text();
-
-    private static final Pattern OWNER_IDS = Pattern.compile("([0-9a-f]{1,16})-([0-9a-f]{1,16})");
-
     private WalBinding() {}
 
     /** Binds a restored engine to the directory in which its WAL is about to be created. The caller syncs the engine. */
-    public static void create(StateMachineStorage engine, MarkerFiles wal, RandomGenerator random)
+    public static void create(StateMachineStorage engine, Markers.Wal wal, RandomGenerator random)
             throws IOException, StorageException {
         String id = Long.toHexString(random.nextLong());
-        wal.add(ID + id);
+        wal.addId(id);
         write(engine, id);
     }
 
@@ -51,7 +40,7 @@ public final class WalBinding {
      * @return the id
      * @throws IOException if the engine belongs to another WAL
      */
-    static String check(StateMachineStorage engine, MarkerFiles wal, WalIdentity owner, RandomGenerator random)
+    static String check(StateMachineStorage engine, Markers.Wal wal, WalIdentity owner, RandomGenerator random)
             throws IOException, StorageException {
         String engineId;
         long appliedIndex;
@@ -66,26 +55,21 @@ public final class WalBinding {
                         + wal.directory() + ": check --wal-dir and its mount, put the WAL back, or restore the data"
                         + " directory from a backup");
             }
-            wal.removeAll(ID);
-            wal.removeAll(OWNER);
-            wal.removeAll(Name.PURGED.text());
-            KnownHistory.clear(wal);
-        } else if (engineId != null && !wal.suffixes(ID).equals(List.of(engineId))) {
+            wal.clearHistory();
+        } else if (engineId != null && !wal.ids().equals(List.of(engineId))) {
             throw mismatch(wal);
         }
-        List<String> walIds = wal.suffixes(ID);
+        List<String> walIds = wal.ids();
         String id =
                 engineId != null ? engineId : walIds.isEmpty() ? Long.toHexString(random.nextLong()) : walIds.get(0);
         // Also when it exists: the process that created it may have died before the fsync.
         if (engineId == null || walIds.isEmpty()) {
-            wal.add(ID + id);
+            wal.addId(id);
         }
         if (engineId == null) {
             adopt(engine, id);
         }
-        if (wal.suffixes(OWNER).isEmpty()) {
-            wal.add(OWNER + Long.toHexString(owner.clusterId()) + "-" + Long.toHexString(owner.memberId()));
-        }
+        wal.setOwner(owner);
         return id;
     }
 
@@ -106,18 +90,10 @@ public final class WalBinding {
         engine.commit(batch);
     }
 
-    static IOException mismatch(MarkerFiles wal) {
+    static IOException mismatch(Markers.Wal wal) {
         return new UnusableDataException(
                 "the WAL in " + wal.directory() + " does not belong to this data directory, and was not"
                         + " replayed. After a restore, move that directory aside and restore again with --wal-dir. If the WAL"
                         + " was moved, move all files of its directory");
-    }
-
-    /** Whose WAL it is; null if that is not recorded. */
-    public static @Nullable WalIdentity owner(MarkerFiles wal) throws IOException {
-        Matcher ids = OWNER_IDS.matcher(String.join(" ", wal.suffixes(OWNER)));
-        return ids.matches()
-                ? new WalIdentity(Long.parseUnsignedLong(ids.group(1), 16), Long.parseUnsignedLong(ids.group(2), 16))
-                : null;
     }
 }

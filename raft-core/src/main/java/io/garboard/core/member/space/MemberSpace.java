@@ -1,5 +1,6 @@
 package io.garboard.core.member.space;
 
+import io.garboard.core.datadir.Markers;
 import io.garboard.core.member.state.MemberConfig;
 import io.garboard.core.member.state.MemberEnvironment;
 import io.garboard.core.member.state.MemberState;
@@ -8,7 +9,6 @@ import io.garboard.core.member.state.Scheduler;
 import io.garboard.core.node.RaftNode;
 import io.garboard.core.quota.MemoryLimit;
 import io.garboard.core.task.Worker;
-import io.garboard.core.wal.MarkerFiles;
 import org.jspecify.annotations.Nullable;
 
 /** Wires up the components that manage a member's storage and memory. */
@@ -48,7 +48,7 @@ public final class MemberSpace implements AutoCloseable {
                 config.node().memberId(),
                 defragmenter::isBusy,
                 environment.nanoClock());
-        purge = new Purge(state, node, defragmenter, turns, new MarkerFiles(environment.disk(), config.walDirectory()));
+        purge = new Purge(state, node, defragmenter, turns, new Markers.Wal(environment.disk(), config.walDirectory()));
         autoDefrag =
                 config.space().autoDefrag() ? new AutoDefrag(state.storage(), defragmenter, turns, scheduler) : null;
     }

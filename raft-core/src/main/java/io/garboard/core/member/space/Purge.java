@@ -1,20 +1,17 @@
 package io.garboard.core.member.space;
 
 import io.garboard.core.command.EncryptionState;
-import io.garboard.core.datadir.Name;
+import io.garboard.core.datadir.Markers;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.member.state.MemberState;
 import io.garboard.core.node.RaftNode;
 import io.garboard.core.service.ResponseCallback;
 import io.garboard.core.storage.BufferedStorage;
-import io.garboard.core.wal.MarkerFiles;
 import io.garboard.core.wal.WriteAheadLog;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,10 +21,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class Purge {
 
-    private static final String MARKER = Name.PURGED.text();
-
     private static final Logger LOG = LoggerFactory.getLogger(Purge.class);
-    private static final Pattern MARKER_NUMBERS = Pattern.compile("([0-9]{1,18})-([0-9]{1,18})");
+
     private static final long RETRY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     /** The entries up to {@code index} include the one that made {@code version}. */
@@ -37,7 +32,7 @@ public final class Purge {
     private final RaftNode node;
     private final Defragmenter defragmenter;
     private final DefragTurns turns;
-    private final MarkerFiles markers;
+    private final Markers.Wal markers;
     private final LongSupplier nanoClock;
 
     private volatile Target rewritten;
@@ -55,7 +50,7 @@ public final class Purge {
 
     private CompletableFuture<?> sync = CompletableFuture.completedFuture(null);
 
-    Purge(MemberState state, RaftNode node, Defragmenter defragmenter, DefragTurns turns, MarkerFiles markers) {
+    Purge(MemberState state, RaftNode node, Defragmenter defragmenter, DefragTurns turns, Markers.Wal markers) {
         this.state = state;
         this.node = node;
         this.defragmenter = defragmenter;
@@ -67,15 +62,11 @@ public final class Purge {
         this.rewritten = target;
     }
 
-    private static Target recorded(MarkerFiles markers) {
+    private static Target recorded(Markers.Wal markers) {
         Target newest = new Target(0, 0);
         try {
-            for (String suffix : markers.suffixes(MARKER)) {
-                Matcher numbers = MARKER_NUMBERS.matcher(suffix);
-                if (numbers.matches() && Long.parseLong(numbers.group(1)) > newest.version) {
-                    newest = new Target(Long.parseLong(numbers.group(1)), Long.parseLong(numbers.group(2)));
-                }
-            }
+            Markers.Wal.Purged purged = markers.purged();
+            newest = new Target(purged.version(), purged.index());
         } catch (IOException e) {
             LOG.warn("cannot list {}, so old values are purged again: {}", markers.directory(), e.toString());
         }
@@ -173,8 +164,7 @@ public final class Purge {
 
     private void record(Target purged) {
         try {
-            markers.removeAll(MARKER);
-            markers.add(MARKER + purged.version + "-" + purged.index);
+            markers.setPurged(new Markers.Wal.Purged(purged.version, purged.index));
         } catch (IOException e) {
             LOG.warn("cannot record the purge, so the next start repeats it: {}", e.toString());
         }

@@ -4,10 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.garboard.core.cluster.ClusterMember;
+import io.garboard.core.datadir.Exclusion;
+import io.garboard.core.datadir.Markers;
 import io.garboard.core.membership.ClusterMembership;
 import io.garboard.core.storage.BatchRows;
 import io.garboard.core.wal.FaultDisk;
-import io.garboard.core.wal.MarkerFiles;
 import io.garboard.spi.storage.WriteBatch;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -21,7 +22,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class WalMarkersTest {
 
     private final FaultDisk disk = new FaultDisk();
-    private final MarkerFiles markers = new MarkerFiles(disk, Path.of("/wal"));
+    private final Markers.Wal markers = new Markers.Wal(disk, Path.of("/wal"));
 
     @ParameterizedTest
     @EnumSource
@@ -30,7 +31,7 @@ class WalMarkersTest {
         disk.crash(new SplittableRandom(1));
 
         assertThatThrownBy(() -> Exclusion.check(markers, 7)).isInstanceOf(Exclusion.ExcludedException.class);
-        assertThat(Exclusion.of(markers, 8)).isNull();
+        assertThat(markers.exclusion(8)).isNull();
     }
 
     @Test

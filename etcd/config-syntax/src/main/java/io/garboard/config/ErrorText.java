@@ -1,0 +1,51 @@
+package io.garboard.config;
+
+import java.io.EOFException;
+import java.nio.charset.CharacterCodingException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.DirectoryNotEmptyException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.NotDirectoryException;
+import java.util.Objects;
+import java.util.regex.Pattern;
+
+/** An exception as one line for an operator, without class names. */
+public final class ErrorText {
+    private static final Pattern CLASS_NAME = Pattern.compile("\\b(?:[a-z]\\w*\\.){2,}[\\w$]*(?:Exception|Error): ");
+
+    private ErrorText() {}
+
+    public static String of(Throwable failure) {
+        return Printable.escape(
+                CLASS_NAME.matcher(describe(failure)).replaceAll("").strip());
+    }
+
+    private static String describe(Throwable failure) {
+        if (failure instanceof FileSystemException file && file.getReason() == null) {
+            return file.getMessage() + ": " + reason(file);
+        }
+        if (failure instanceof CharacterCodingException) {
+            return "not UTF-8 text; check that it is the right file";
+        }
+        String text = Objects.requireNonNullElse(
+                failure.getMessage(), failure instanceof EOFException ? "unexpected end of file" : "no details");
+        // Many messages quote a cause whose meaning is all in its class.
+        for (Throwable cause = failure.getCause(); cause != null; cause = cause.getCause()) {
+            text = text.replace(cause.toString(), describe(cause));
+        }
+        return text;
+    }
+
+    private static String reason(FileSystemException failure) {
+        if (failure instanceof NoSuchFileException) {
+            return "no such file or directory; check the path";
+        } else if (failure instanceof AccessDeniedException) {
+            return "permission denied; check the owner and mode";
+        } else if (failure instanceof FileAlreadyExistsException || failure instanceof DirectoryNotEmptyException) {
+            return "already exists; move it away or choose another path";
+        }
+        return failure instanceof NotDirectoryException ? "not a directory; check the path" : "I/O error";
+    }
+}

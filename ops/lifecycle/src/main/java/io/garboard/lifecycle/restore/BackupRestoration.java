@@ -1,0 +1,56 @@
+package io.garboard.lifecycle.restore;
+
+import io.garboard.backup.ChainReader;
+import io.garboard.backup.RestorePlan;
+import io.garboard.backup.UnreadableBackupException;
+import io.garboard.core.backup.Workspace;
+import io.garboard.spi.backup.BackupStore;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.function.LongConsumer;
+
+/** Makes a member out of a chain of files in a backup store. */
+public final class BackupRestoration {
+    private BackupRestoration() {}
+
+    /**
+     * Restores, from other files if some are unreadable.
+     *
+     * @param bumpRevisions see {@link io.garboard.core.backup.Restore#into}
+     */
+    public static ChainReader.Result run(
+            Restoration target, BackupStore store, RestorePlan first, long bumpRevisions, LongConsumer leftBytes)
+            throws IOException {
+        return ChainReader.withFallback(store, first, plan -> {
+            ChainReader.Result[] result = new ChainReader.Result[1];
+            target.make(bumpRevisions, (engine, work) -> {
+                result[0] = new ChainReader(store, work).restore(plan, engine, bumpRevisions, leftBytes);
+                return plan.revision();
+            });
+            return result[0];
+        });
+    }
+
+    /**
+     * Reads these files to their ends.
+     *
+     * @throws IOException if one is unreadable, even if a restore can do without it
+     */
+    public static ChainReader.Result verify(BackupStore store, RestorePlan plan) throws IOException {
+        Path work = Files.createTempDirectory("garboard-backup-");
+        ChainReader reader = new ChainReader(store, new Workspace(work, 1 << 20));
+        try {
+            return reader.verify(plan);
+        } catch (UnreadableBackupException e) {
+            RestorePlan other = ChainReader.withFallback(store, plan.avoiding(e), reader::verify)
+                    .plan();
+            throw new IOException(
+                    e.getMessage() + ". The chain from " + other.chain().get(0).name()
+                            + " is intact without it, and a restore uses that. Take a new full backup with garboard backup now",
+                    e);
+        } finally {
+            Files.delete(work);
+        }
+    }
+}

@@ -1,0 +1,131 @@
+package io.garboard.lifecycle.restore;
+
+import io.garboard.backup.ChainReader;
+import io.garboard.backup.RestorePlan;
+import io.garboard.core.backup.LineageStore;
+import io.garboard.core.backup.Workspace;
+import io.garboard.core.datadir.DataDir;
+import io.garboard.core.datadir.Engines;
+import io.garboard.core.datadir.Name;
+import io.garboard.core.datadir.Swap;
+import io.garboard.core.member.bootstrap.LogBootstrap;
+import io.garboard.core.member.bootstrap.WalBinding;
+import io.garboard.core.peer.wire.StagedRestore;
+import io.garboard.lifecycle.selfmanaged.Backups;
+import io.garboard.lifecycle.startup.StartEnvironment;
+import io.garboard.spi.backup.BackupStore;
+import io.garboard.spi.storage.StateMachineStorage;
+import io.garboard.spi.storage.StorageException;
+import java.io.IOException;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A backend that is restored beside a member's data, and may then take its place. It outlives a restart. */
+final class StagedBackend {
+
+    private static final Logger LOG = LoggerFactory.getLogger(StagedBackend.class);
+    private static final long PROGRESS_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    private final StoreBackups.Host host;
+    private final StartEnvironment environment;
+    private final DataDir dir;
+    private final BackupStore store;
+    private final Engines engines;
+    private final RestorePlan plan;
+    private final long bump;
+    /** Differs once the setting means another state, as the newest backup soon does. */
+    private final String id;
+
+    private long progressNanos;
+    private long sizeBytes;
+
+    StagedBackend(
+            StoreBackups.Host host,
+            StartEnvironment environment,
+            DataDir dir,
+            BackupStore store,
+            String backend,
+            RestorePlan plan,
+            long bump) {
+        this.host = host;
+        this.environment = environment;
+        this.progressNanos = environment.nanoClock().getAsLong();
+        this.dir = dir;
+        this.store = store;
+        this.engines = host.engines(backend);
+        this.plan = plan;
+        this.bump = bump;
+        this.id = plan.end().timeline() + "-i" + plan.end().index() + "-r" + plan.revision() + "-" + bump + "-"
+                + Integer.toHexString(backend.hashCode());
+    }
+
+    RestorePlan plan() {
+        return plan;
+    }
+
+    /** Where the restored cluster starts. */
+    long revision() {
+        return plan.revision() + bump;
+    }
+
+    boolean exists() throws IOException {
+        return dir.markers().isStaged(id);
+    }
+
+    /** Reads the backup, and tries its keys. Leaves nothing behind if it fails. */
+    StagedRestore build(Workspace work) throws IOException {
+        try {
+            ChainReader.Result result = ChainReader.withFallback(store, plan, attempt -> load(attempt, work));
+            host.checkKeys(result.encryption());
+            result.plan().warnings().forEach(LOG::warn);
+            dir.markers().addStaged(id);
+            return StagedRestore.newBuilder()
+                    .setSizeBytes(sizeBytes)
+                    .setEncryption(result.encryption().toByteString())
+                    .build();
+        } catch (IOException | RuntimeException e) {
+            new Swap(dir).discardStaged();
+            // A plug-in can throw anything, and the member must go on serving.
+            throw e instanceof IOException failure ? failure : new IOException(e);
+        }
+    }
+
+    private ChainReader.Result load(RestorePlan attempt, Workspace work) throws IOException {
+        new Swap(dir).discardStaged();
+        try (StateMachineStorage engine = engines.open(dir.path(Name.RESTORED))) {
+            ChainReader.Result result = new ChainReader(store, work).restore(attempt, engine, bump, this::progress);
+            sizeBytes = engine.size().inUseBytes();
+            return result;
+        } catch (StorageException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    private void progress(long leftBytes) {
+        if (environment.nanoClock().getAsLong() - progressNanos >= PROGRESS_NANOS) {
+            progressNanos = environment.nanoClock().getAsLong();
+            LOG.info("restoring: leftMiB={}", leftBytes >> 20);
+        }
+    }
+
+    /** Puts it in the member's place. {@code reset} runs once every row has been read again. */
+    void commit(Backups.Reset reset) throws IOException {
+        // After any failure from here on, it is built again.
+        dir.markers().clearStaged();
+        if (!dir.isUsed(Name.RESTORED)) {
+            throw new IOException(dir.path(Name.RESTORED) + " was deleted");
+        }
+        try (StateMachineStorage engine = engines.open(dir.path(Name.RESTORED))) {
+            // The old cluster has gone on writing backups since this was staged.
+            LineageStore.addReplaced(engine, plan.replacedTimelines());
+            LogBootstrap.begin(engine);
+            reset.run();
+            WalBinding.create(engine, dir.markers().wal(), environment.random());
+            engine.sync();
+        } catch (StorageException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+        new Swap(dir).commitEngine(dir.path(Name.RESTORED));
+    }
+}

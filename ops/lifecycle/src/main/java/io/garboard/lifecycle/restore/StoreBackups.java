@@ -1,0 +1,291 @@
+package io.garboard.lifecycle.restore;
+
+import io.garboard.backup.AmbiguousRestoreException;
+import io.garboard.backup.BackupFile;
+import io.garboard.backup.BackupHistory;
+import io.garboard.backup.Catalog;
+import io.garboard.backup.EncryptedStore;
+import io.garboard.backup.OutageException;
+import io.garboard.backup.RejectionRecord;
+import io.garboard.backup.RestorePlan;
+import io.garboard.backup.RestoreRecord;
+import io.garboard.backup.RestoreTarget;
+import io.garboard.backup.RevisionBump;
+import io.garboard.backup.SavedMember;
+import io.garboard.config.ErrorText;
+import io.garboard.core.backup.Workspace;
+import io.garboard.core.cluster.ClusterMember;
+import io.garboard.core.command.EncryptionState;
+import io.garboard.core.datadir.DataDir;
+import io.garboard.core.datadir.Engines;
+import io.garboard.core.datadir.Markers;
+import io.garboard.core.datadir.Name;
+import io.garboard.core.member.bootstrap.LogBootstrap;
+import io.garboard.core.peer.wire.StagedRestore;
+import io.garboard.core.wal.WalIdentity;
+import io.garboard.lifecycle.selfmanaged.Backups;
+import io.garboard.lifecycle.selfmanaged.ClusterGoal;
+import io.garboard.lifecycle.selfmanaged.Waiting;
+import io.garboard.lifecycle.startup.StartEnvironment;
+import io.garboard.spi.backup.BackupStore;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The store of a self-managed member's {@code --backup-config}. One thread at a time. */
+public final class StoreBackups implements Backups {
+
+    private static final Logger LOG = LoggerFactory.getLogger(StoreBackups.class);
+
+    /** A listing can take dozens of requests. */
+    private static final long LISTING_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    /** A history counts as dead once it has gained no file for so many change intervals. */
+    private static final int IDLE_INTERVALS = 3;
+
+    private static final Duration IDLE_MAX = Duration.ofMinutes(2);
+
+    /** What a restore needs from its process. */
+    public interface Host {
+
+        Engines engines(String backend);
+
+        /** Fails unless the member's key service unwraps the keyring of a restored state. */
+        void checkKeys(EncryptionState state) throws IOException;
+
+        /** Runs a restore beside the running member, within the memory and disk space that it leaves. */
+        StagedRestore beside(Path scratch, Staging staging) throws IOException;
+    }
+
+    public interface Staging {
+        StagedRestore run(Workspace work) throws IOException;
+    }
+
+    private final DataDir dir;
+    private final Host host;
+    private final StartEnvironment environment;
+    private final @Nullable BackupStore store;
+    private final Duration idle;
+
+    /** Null until the member runs. */
+    private @Nullable SupersededCheck check;
+
+    private @Nullable Listing listing;
+    private ClusterGoal.@Nullable Restore listedFor;
+    private long listedNanos;
+
+    private @Nullable BackupFile newest;
+    private long newestSinceNanos;
+
+    /**
+     * @param store null without {@code --backup-config}
+     * @param changesEvery how often a cluster that is being written to adds a file
+     */
+    public StoreBackups(
+            DataDir dir, @Nullable BackupStore store, Duration changesEvery, Host host, StartEnvironment environment) {
+        this.dir = dir;
+        this.host = host;
+        this.environment = environment;
+        this.store = store;
+        this.idle = Collections.min(
+                List.of(changesEvery.multipliedBy(IDLE_INTERVALS).plusSeconds(2), IDLE_MAX));
+    }
+
+    /** Before {@link #superseded}. */
+    public void running(SavedMember member, long revision) {
+        if (store != null) {
+            check = new SupersededCheck(store, member, revision, environment.background());
+        }
+    }
+
+    @Override
+    public Listing list(ClusterGoal.@Nullable Restore setting) {
+        if (store == null) {
+            return Listing.EMPTY;
+        }
+        // An empty listing founds a cluster, so it is never reused.
+        if (listing == null
+                || listing.histories() == Histories.NONE
+                || !Objects.equals(setting, listedFor)
+                || environment.nanoClock().getAsLong() - listedNanos >= LISTING_NANOS) {
+            listing = list(store, setting);
+            listedFor = setting;
+            listedNanos = environment.nanoClock().getAsLong();
+        }
+        return listing;
+    }
+
+    private Listing list(BackupStore store, ClusterGoal.@Nullable Restore setting) {
+        try {
+            boolean[] needsKey = {false};
+            Catalog catalog = Catalog.outline(store, file -> needsKey[0] |= EncryptedStore.isEncrypted(file));
+            if (needsKey[0]) {
+                return Listing.unknown("it has encrypted files, and the configuration has no keyService");
+            }
+            if (catalog.files().isEmpty()
+                    && store instanceof EncryptedStore encrypted
+                    && encrypted.hasUnencryptedBackups()) {
+                return Listing.unknown("its backups are not encrypted, and the configuration has a keyService");
+            }
+            Set<String> restoreIds = RestoreRecord.read(store).stream()
+                    .filter(record -> record.isBackedUp(catalog))
+                    .map(RestoreRecord::id)
+                    .collect(Collectors.toSet());
+            List<BackupHistory> heads = catalog.heads();
+            return new Listing(
+                    heads.isEmpty()
+                            ? Histories.NONE
+                            : heads.size() > 1
+                                    ? Histories.SEVERAL
+                                    : isInUse(heads.get(0).last()) ? Histories.IN_USE : Histories.ONE,
+                    heads.stream().map(BackupHistory::describe).collect(Collectors.joining("; ")),
+                    restoreIds,
+                    setting == null ? "" : impossible(catalog, setting),
+                    heads.stream()
+                            .mapToLong(head -> head.last().revision())
+                            .max()
+                            .orElse(0));
+        } catch (IOException e) {
+            return Listing.unknown(ErrorText.of(e));
+        }
+    }
+
+    /** A file's time may come from a wrong clock, so it only shortens the wait. */
+    private boolean isInUse(BackupFile last) {
+        if (!last.equals(newest)) {
+            boolean isOld = newest == null
+                    && last.time().plus(idle).isBefore(environment.clock().instant());
+            newestSinceNanos = environment.nanoClock().getAsLong() - (isOld ? idle.toNanos() : 0);
+            newest = last;
+        }
+        return environment.nanoClock().getAsLong() - newestSinceNanos < idle.toNanos();
+    }
+
+    private String impossible(Catalog catalog, ClusterGoal.Restore setting) throws IOException {
+        try {
+            var unused = plan(catalog, setting);
+        } catch (OutageException e) {
+            throw e;
+        } catch (IOException e) {
+            return ErrorText.of(e);
+        }
+        return new RejectionRecord(setting.values()).isIn(store())
+                ? "it was rejected before. Remove the setting, or change its id to try it again"
+                : "";
+    }
+
+    private BackupStore store() throws IOException {
+        if (store == null) {
+            throw new IOException("there is no --backup-config");
+        }
+        return store;
+    }
+
+    @Override
+    public StagedRestore stage(ClusterGoal.Restore setting, String backend) throws IOException {
+        RestoreRecord.checkWritable(store());
+        StagedBackend staged = backend(setting, backend);
+        LOG.info(
+                "restore {}: staging revision {} from {} files",
+                setting.id(),
+                staged.plan().revision(),
+                staged.plan().chain().size());
+        Path scratch = dir.path(Name.RESTORE);
+        return check == null ? staged.build(new Workspace(scratch)) : host.beside(scratch, staged::build);
+    }
+
+    @Override
+    public void checkKeys(StagedRestore staged) throws IOException {
+        host.checkKeys(EncryptionState.parseFrom(staged.getEncryption()));
+    }
+
+    @Override
+    public void recordRejection(ClusterGoal.Restore setting) throws IOException {
+        new RejectionRecord(setting.values()).writeTo(store());
+    }
+
+    @Override
+    public @Nullable Waiting superseded() throws IOException {
+        return check == null ? null : check.run();
+    }
+
+    @Override
+    public void restore(
+            ClusterGoal.@Nullable Restore setting,
+            String backend,
+            WalIdentity identity,
+            ClusterMember founder,
+            Reset reset)
+            throws IOException {
+        StagedBackend staged = backend(setting, backend);
+        RestorePlan plan = staged.plan();
+        LOG.warn(
+                "restoring from the backup store; later writes are lost: revision={} time={} timeline={} files={}",
+                plan.revision(),
+                plan.end().time(),
+                plan.history().timeline(),
+                plan.chain().size());
+        if (!staged.exists()) {
+            var unused = staged.build(new Workspace(dir.path(Name.RESTORE)));
+        }
+        staged.commit(() -> {
+            new RestoreRecord(staged.revision(), setting == null ? "" : setting.id()).writeTo(store());
+            reset.run();
+        });
+        LogBootstrap.create(environment.wal(dir), dir.wal(), identity, List.of(founder), List.of());
+        dir.markers().set(Markers.Flag.NEW_HISTORY, true);
+        LOG.info("restored: the cluster starts at revision {}, with all history compacted", staged.revision());
+    }
+
+    private StagedBackend backend(ClusterGoal.@Nullable Restore setting, String backend) throws IOException {
+        Catalog catalog = Catalog.outline(store(), file -> {});
+        RestorePlan plan = plan(catalog, setting).expanded(store());
+        long bump = RevisionBump.of(catalog, RestoreRecord.read(store()), plan.revision())
+                .auto();
+        dir.disk().createDirectories(dir.path(Name.RESTORE));
+        return new StagedBackend(host, environment, dir, store(), backend, plan, bump);
+    }
+
+    private RestorePlan plan(Catalog outline, ClusterGoal.@Nullable Restore setting) throws IOException {
+        RestoreTarget target = new RestoreTarget.Newest();
+        if (setting != null) {
+            if (setting.revision() == ClusterGoal.Restore.EMPTY_TARGET) {
+                throw new IOException(
+                        "its time or revision is empty: give a value, or remove the key to restore the newest backup");
+            } else if (setting.to() != null) {
+                target = new RestoreTarget.AtTime(setting.to());
+            } else if (setting.revision() > 0) {
+                target = new RestoreTarget.AtRevision(setting.revision());
+            }
+        }
+        Catalog catalog = outline.expandAround(store(), target);
+        List<BackupHistory> candidates = setting == null || setting.timeline().isEmpty()
+                ? catalog.heads()
+                : List.of(catalog.find(setting.timeline()));
+        try {
+            RestorePlan plan = RestorePlan.of(catalog, candidates, target);
+            if (target instanceof RestoreTarget.AtTime at) {
+                at.requireCovered(plan);
+            }
+            Optional<String> shortfall = plan.shortfall();
+            if (shortfall.isPresent()) {
+                throw new IOException(
+                        shortfall.get() + ". To restore that state and lose all later writes, replace the time with"
+                                + " to-revision: " + plan.revision());
+            }
+            return plan;
+        } catch (AmbiguousRestoreException e) {
+            throw new IOException("add a timeline to the restore setting: " + String.join("; ", e.choices()), e);
+        }
+    }
+}

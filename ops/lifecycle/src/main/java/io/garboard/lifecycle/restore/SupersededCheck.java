@@ -1,0 +1,101 @@
+package io.garboard.lifecycle.restore;
+
+import io.garboard.backup.RestoreRecord;
+import io.garboard.backup.SavedMember;
+import io.garboard.config.ErrorText;
+import io.garboard.lifecycle.selfmanaged.Action;
+import io.garboard.lifecycle.selfmanaged.Backups;
+import io.garboard.lifecycle.selfmanaged.Waiting;
+import io.garboard.spi.backup.BackupStore;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/** Asks the backup store whether a restore has replaced a running member's data. One thread at a time. */
+final class SupersededCheck {
+
+    /** For how long a member with data waits for the store's first response before it serves. */
+    private static final long FIRST_WAIT_MILLIS = 5_000;
+
+    private static final long LATER_WAIT_MILLIS = 100;
+
+    private final BackupStore store;
+    private final SavedMember member;
+    private final long revision;
+    private final Executor background;
+
+    /** Outlives its deadline, so that a store which is always slow still answers. */
+    private @Nullable FutureTask<List<RestoreRecord>> request;
+
+    private long waitMillis = FIRST_WAIT_MILLIS;
+    private List<RestoreRecord> judged = List.of();
+    private @Nullable Waiting verdict;
+
+    SupersededCheck(BackupStore store, SavedMember member, long revision, Executor background) {
+        this.background = background;
+        this.store = store;
+        this.member = member;
+        this.revision = revision;
+    }
+
+    /** See {@link Backups#superseded}. It takes one request, unless a restore is ahead of the member. */
+    @Nullable
+    Waiting run() throws IOException {
+        try {
+            List<RestoreRecord> ahead = records().stream()
+                    .filter(record -> record.revision() > revision)
+                    .toList();
+            if (!ahead.equals(judged)) {
+                verdict = ahead.isEmpty() ? null : verdict(ahead);
+                judged = ahead;
+            }
+            return verdict;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException();
+        }
+    }
+
+    private List<RestoreRecord> records() throws IOException, InterruptedException {
+        FutureTask<List<RestoreRecord>> pending = request;
+        if (pending == null) {
+            pending = new FutureTask<>(() -> RestoreRecord.read(store));
+            background.execute(pending);
+        }
+        request = null;
+        try {
+            return pending.get(waitMillis, TimeUnit.MILLISECONDS);
+        } catch (ExecutionException e) {
+            throw new IOException(ErrorText.of(Objects.requireNonNullElse(e.getCause(), e)), e);
+        } catch (TimeoutException e) {
+            request = pending;
+            throw new IOException("the backup store has not answered", e);
+        } finally {
+            waitMillis = LATER_WAIT_MILLIS;
+        }
+    }
+
+    /** The data is in doubt now, so this takes as long as the listing does. */
+    private @Nullable Waiting verdict(List<RestoreRecord> ahead) throws IOException, InterruptedException {
+        try {
+            return RestoreRecord.superseding(store, member, ahead)
+                    .map(record -> new Waiting(
+                                    Waiting.Reason.SUPERSEDED,
+                                    "a restore has replaced this data, as after a start without the volume, and clients have seen revision "
+                                            + record.revision())
+                            .then(Action.SERVE_BACKUP, record.name()))
+                    .orElse(null);
+        } catch (IOException e) {
+            throw new Backups.InDoubtException(
+                    "a restore may have replaced this data, and the backup store cannot be listed: " + ErrorText.of(e),
+                    e);
+        }
+    }
+}

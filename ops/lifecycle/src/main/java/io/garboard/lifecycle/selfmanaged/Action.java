@@ -1,0 +1,77 @@
+package io.garboard.lifecycle.selfmanaged;
+
+/** What an operator can do about a member that waits. {@code %s} in a sentence is the subject of the advice. */
+public enum Action {
+    // Members that do not answer.
+    ASK_OTHERS(
+            "This member does not know whether the others are down, or only cut off from it: run garboard status on them first"),
+    FIX_PEER_TLS(
+            "The TLS handshake fails, so a process runs there: correct the peer CA and certificates, or stop that process if it is no member"),
+    REACH_OTHERS("If they have a leader, repair this member's connection to them. If they are down, start them"),
+    BRING_BACK("Bring back the missing members with their disks"),
+    DECIDE(
+            "Only if their disks are lost, set on every member either continue-from: {id: NEW-ID, member: %s} or restore: {id: NEW-ID}; both can lose acknowledged writes"),
+    DELIST(
+            "Each needs --self-managed. Only if its disk is lost for good, remove %s from every member's --initial-cluster: the cluster then starts from the newest backup, or empty"),
+    LIST_ALL(
+            "Each needs --self-managed. Only if all disks are lost, list every member as initial-cluster in each one's --cluster-file, which restores the newest backup if there is one"),
+    LIST_AND_RESTORE(
+            "Only if their disks are lost, list every member as initial-cluster in each one's --cluster-file and set restore: {id: NEW-ID}"),
+    REPAIR_OR_RESTORE("Repair it, or set restore: {id: NEW-ID} on every member to go back to the newest backup"),
+
+    // The member list.
+    SAME_LIST("Give every member the same --initial-cluster"),
+    DELETE_LIST("Delete initial-cluster from every member's cluster file, or stop them"),
+    LIST_OR_STOP("Add it there, or stop it"),
+    LIST_OR_STOP_CALLER(
+            "If this lasts, a member that is not in --initial-cluster keeps connecting to this one: add it to the list, or stop it"),
+    ALLOW_BOOTSTRAP("To bootstrap an empty cluster, remove --initial-cluster-state=existing"),
+    ADD_MEMBER("Add it, with kubeadm join or etcdctl member add, or stop it"),
+    REPLACE_MEMBER("Remove it (etcdctl member remove %s), add it again, and start it with an empty data directory"),
+
+    // A decision that is held up.
+    SAME_SETTING("If this lasts, read its log, and give every member the same setting, or remove it here"),
+    SETTING_NEEDS_MEMBERS(
+            "Give the setting to a member that has data. If none has, list every member as initial-cluster in each one's --cluster-file"),
+    LIST_THE_REST(
+            "If it is down, start it. Only if it is lost for good, list the other members as initial-cluster on each of them"),
+    RESTART_WITH_SETTING(
+            "Restart every member with the setting. If the named one has no usable data, name another member, under a new id"),
+    CORRECT_SETTING("Remove the setting, or correct it and change its id to try it again"),
+
+    // Several clusters.
+    CHOOSE_CLUSTER(
+            "Check --initial-cluster, then stop the stale members and move their data and WAL directories aside"),
+    KEEP_OWN(
+            "To serve this member's data, stop the other cluster, and then set continue-from: {id: NEW-ID, member: %s} here"),
+    REJOIN_BY_SETTING(
+            "To rejoin that cluster instead, set continue-from: {id: NEW-ID, member: %s} here, which keeps this member's data as a copy"),
+    REJOIN_EMPTY("To rejoin that cluster instead, move this member's data and WAL directories aside"),
+    START_OTHER("To rejoin that cluster instead, start it, since no leader of it answers now"),
+
+    // The backup store.
+    FIX_STORE("Fix the store, or fix --backup-config and restart"),
+    OWN_STORE(
+            "The restore begins when no new backup files appear. If another cluster uses it, give this one a store of its own"),
+    SHARE_STORE("Give all the same bucket or network share, and copy each member's backup files into it"),
+    CHOOSE_TIMELINE(
+            "Choose one with restore: {id: NEW-ID, timeline: ID} on every member, or run garboard backup supersede"),
+    SERVE_BACKUP(
+            "To serve the newest backup, set restore: {id: NEW-ID}; this data is kept. To serve this data and lose the later writes, delete %s from the backup store, and restart every client"),
+
+    // An import.
+    CHANGE_IMAGES(
+            "Change their image too. To undo this, or to remove a member that is gone, put etcd's image back here"),
+    UNDO_IMPORT("If that import has never served, undo it on %s: see migration.md. Otherwise replace this member"),
+    PUT_BACK("Put Garboard's files back, or replace this member");
+
+    private final String sentence;
+
+    Action(String sentence) {
+        this.sentence = sentence;
+    }
+
+    String text(String subject) {
+        return sentence.replace("%s", subject);
+    }
+}

@@ -1,0 +1,328 @@
+package io.garboard.lifecycle.selfmanaged;
+
+import io.garboard.core.cluster.ClusterMember;
+import io.garboard.core.command.MembershipChange;
+import io.garboard.core.command.MembershipChange.Kind;
+import io.garboard.core.peer.Survey;
+import io.garboard.core.peer.wire.ManagedMember;
+import io.garboard.core.peer.wire.ManagedStatus;
+import io.garboard.core.peer.wire.ManagedStatus.State;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides the leader's next membership change. A pure function of its components.
+ *
+ * <p>During a rolling restart nobody knows which {@code --initial-cluster} is the newer one. So a member is added if any running
+ * voter names it, and removed only if it does not name itself, or is gone and nobody names it.
+ *
+ * @param external whether another tool adds and removes members, so that only those that have lost their data are replaced
+ * @param joinRequests the peer URLs of waiting members that have asked to be added
+ * @param members as applied before the survey began
+ * @param connected the ids that the leader reaches, and its own
+ * @param gone the ids that it has not reached for a grace period
+ * @param backingOff peer URLs that were added too recently
+ * @param caughtUpIndex what a learner must have applied to be promoted
+ */
+record MembershipPolicy(
+        ManagedStatus own,
+        boolean authenticated,
+        boolean external,
+        List<List<String>> joinRequests,
+        List<ClusterMember> members,
+        Set<Long> connected,
+        Set<Long> gone,
+        Set<List<String>> backingOff,
+        long caughtUpIndex,
+        Survey peers) {
+
+    sealed interface Step {}
+
+    record Change(MembershipChange change, String why) implements Step {}
+
+    record MoveLeader(long memberId) implements Step {}
+
+    /** Nothing can be done. The text is empty if nothing is to be done. */
+    record Idle(String obstacle) implements Step {}
+
+    Step decide() {
+        // A later rule may act although an earlier one is blocked.
+        List<Supplier<@Nullable Step>> rules = List.of(
+                this::updateUrls,
+                this::settleLearners,
+                this::removeGone,
+                this::add,
+                this::removeEmptied,
+                this::removeLeaving);
+        Step blocked = null;
+        for (Supplier<@Nullable Step> rule : rules) {
+            Step step = rule.get();
+            if (step != null && !(step instanceof Idle)) {
+                return step;
+            }
+            blocked = blocked == null ? step : blocked;
+        }
+        return blocked == null ? new Idle("") : blocked;
+    }
+
+    List<List<String>> wanted() {
+        if (!external) {
+            return named();
+        }
+        return Stream.of(
+                        named().stream(),
+                        joinRequests.stream(),
+                        members.stream().map(MembershipPolicy::urls))
+                .flatMap(urls -> urls)
+                .distinct()
+                .toList();
+    }
+
+    /** The peer URLs that some running voter names. */
+    private List<List<String>> named() {
+        return running()
+                .filter(status -> voters().stream().anyMatch(voter -> voter.id() == status.getMemberId()))
+                .flatMap(status -> status.getWantedList().stream())
+                .<List<String>>map(ManagedMember::getPeerUrlsList)
+                .distinct()
+                .toList();
+    }
+
+    /** Only a quorum can correct a wrong URL again, so the member must answer there first. That goes for the leader too. */
+    private @Nullable Step updateUrls() {
+        Step blocked = null;
+        for (ClusterMember member : members) {
+            ManagedStatus status = statusOf(member);
+            List<String> urls = status == null ? List.of() : Survey.ownUrls(status);
+            if (status == null || urls.isEmpty() || at(urls) != null) {
+                continue;
+            }
+            ManagedStatus answer = peers.answers().get(urls);
+            boolean answers = answer != null
+                    && answer.getClusterId() == own.getClusterId()
+                    && answer.getMemberId() == member.id();
+            if (members.size() == 1 || (answers && (authenticated || member.id() == own.getMemberId()))) {
+                return change(Kind.UPDATE, member.id(), urls, "its peer URLs have changed");
+            } else if (!answers) {
+                blocked = new Idle("the new peer URLs " + urls + " are not used: "
+                        + peers.silence(ClusterGoal.member(status.getName(), urls)));
+            }
+        }
+        return blocked;
+    }
+
+    private @Nullable Step settleLearners() {
+        for (ClusterMember member : members) {
+            ManagedStatus status = statusOf(member);
+            if (member.learner() && status != null && Survey.ownUrls(status).isEmpty()) {
+                return remove(member, "the learner is leaving");
+            }
+        }
+        for (ClusterMember learner : learners()) {
+            ManagedStatus status = statusOf(learner);
+            ManagedStatus emptied = emptied(learner);
+            if (emptied != null) {
+                return remove(learner, "the learner has started over");
+            } else if (gone.contains(learner.id()) && !candidates().isEmpty()) {
+                return remove(learner, "the learner does not answer, and another member is waiting");
+            } else if (status != null && isWorking(learner) && status.getAppliedIndex() >= caughtUpIndex) {
+                return change(Kind.PROMOTE, learner.id(), List.of(), "the learner has caught up");
+            }
+        }
+        return learners().isEmpty()
+                ? null
+                : new Idle("the learner at " + learners().get(0).peerUrls() + " has to catch up first");
+    }
+
+    private @Nullable Step removeGone() {
+        boolean allKnown =
+                voters().stream().noneMatch(member -> connected.contains(member.id()) && statusOf(member) == null);
+        for (ClusterMember member : members) {
+            if (allKnown
+                    && gone.contains(member.id())
+                    && !(member.learner() && member.isStarted())
+                    && statusOf(member) == null
+                    && !wanted().contains(urls(member))) {
+                return remove(member, "it is gone, and no member's --initial-cluster names it");
+            }
+        }
+        return null;
+    }
+
+    private @Nullable Step add() {
+        List<ManagedStatus> rivals =
+                peers.where(peer -> Survey.hasUsableData(peer) && peer.getClusterId() != own.getClusterId());
+        if (rivals.stream().anyMatch(rival -> own.getForming() || rival.getLeader())) {
+            return new Idle(
+                    Survey.names(rivals)
+                            + " have another cluster's data, so no member is added. After a restore, this passes once they have restarted");
+        }
+        Step blocked = null;
+        for (ManagedStatus candidate : candidates()) {
+            List<String> urls = Survey.ownUrls(candidate);
+            if (at(urls) == null && backingOff.contains(urls)) {
+                blocked = backOff(candidate);
+            } else if (at(urls) == null && learners().isEmpty()) {
+                return change(
+                        Kind.ADD_LEARNER,
+                        candidate.getCandidateId(),
+                        urls,
+                        candidate.getName() + " is waiting to join");
+            }
+        }
+        return blocked;
+    }
+
+    /** The voter does not work, so removing it lowers only the quorum. */
+    private @Nullable Step removeEmptied() {
+        Step blocked = null;
+        for (ClusterMember voter : voters()) {
+            ManagedStatus emptied = emptied(voter);
+            ManagedStatus replacement = replacement(voter);
+            if (emptied == null && replacement != null) {
+                blocked = new Idle(
+                        "its predecessor, member " + Long.toHexString(voter.id()) + ", is still running and connected"
+                                + ". Stop that process, since " + replacement.getName() + " has taken its address");
+            }
+            if (emptied == null || !learners().isEmpty()) {
+                continue;
+            }
+            if (!authenticated) {
+                blocked = new Idle(
+                        "replacing " + emptied.getName() + " needs peer TLS with a trusted CA. Configure it, or run"
+                                + " etcdctl member remove " + Long.toHexString(voter.id()));
+            } else if (backingOff.contains(urls(voter))) {
+                blocked = backOff(emptied);
+            } else {
+                return remove(voter, emptied.getName() + " has no usable data");
+            }
+        }
+        return blocked;
+    }
+
+    private @Nullable Step removeLeaving() {
+        Step step = null;
+        for (ClusterMember voter : voters()) {
+            ManagedStatus status = statusOf(voter);
+            if (status == null || !Survey.ownUrls(status).isEmpty()) {
+                continue;
+            }
+            List<ClusterMember> staying = new ArrayList<>();
+            for (ManagedMember wanted : status.getWantedList()) {
+                ClusterMember member = at(wanted.getPeerUrlsList());
+                if (member != null && !member.learner() && isWorking(member)) {
+                    staying.add(member);
+                }
+            }
+            long working = voters().stream()
+                    .filter(other -> !other.equals(voter) && isWorking(other))
+                    .count();
+            if (staying.size() < status.getWantedCount() || working <= (voters().size() - 1) / 2) {
+                step = step == null
+                        ? new Idle(status.getName() + " will leave once all remaining members are connected voters")
+                        : step;
+            } else if (voter.id() == own.getMemberId()) {
+                step = new MoveLeader(staying.get(0).id());
+            } else {
+                return remove(voter, "its --initial-cluster does not name it");
+            }
+        }
+        return step;
+    }
+
+    private Stream<ManagedStatus> running() {
+        return Stream.concat(Stream.of(own), peers.answers().values().stream())
+                .filter(status -> status.getState() == State.RUNNING
+                        && status.getClusterId() == own.getClusterId()
+                        && members.stream().anyMatch(member -> member.id() == status.getMemberId()));
+    }
+
+    private @Nullable ManagedStatus statusOf(ClusterMember member) {
+        return running()
+                .filter(status -> status.getMemberId() == member.id())
+                .findFirst()
+                .orElse(null);
+    }
+
+    /** The answer of a process that has taken the member's place and waits under another id. */
+    private @Nullable ManagedStatus replacement(ClusterMember member) {
+        ManagedStatus status = peers.answers().get(urls(member));
+        boolean replaced = status != null
+                && status.getCandidateId() != 0
+                && status.getCandidateId() != member.id()
+                && Survey.ownUrls(status).equals(urls(member));
+        return replaced ? status : null;
+    }
+
+    /** The same, once the member itself is gone. */
+    private @Nullable ManagedStatus emptied(ClusterMember member) {
+        return connected.contains(member.id()) ? null : replacement(member);
+    }
+
+    /** Those that wait to join, and that no membership change has added yet. */
+    private List<ManagedStatus> candidates() {
+        List<ManagedStatus> candidates = new ArrayList<>();
+        for (List<String> urls : wanted()) {
+            ManagedStatus status = peers.answers().get(urls);
+            if (status != null
+                    && status.getCandidateId() != 0
+                    && Survey.ownUrls(status).equals(urls)
+                    && members.stream().noneMatch(member -> member.id() == status.getCandidateId())) {
+                candidates.add(status);
+            }
+        }
+        return candidates;
+    }
+
+    private boolean isWorking(ClusterMember member) {
+        return member.isStarted() && connected.contains(member.id());
+    }
+
+    private @Nullable ClusterMember at(List<String> urls) {
+        return members.stream()
+                .filter(member -> urls(member).equals(urls))
+                .findFirst()
+                .orElse(null);
+    }
+
+    static List<String> urls(ClusterMember member) {
+        return member.peerUrls().stream().sorted().toList();
+    }
+
+    private List<ClusterMember> voters() {
+        return members.stream().filter(member -> !member.learner()).toList();
+    }
+
+    /** Those that are to become voters. One that no voter names was added by hand, as for backups, and is left alone. */
+    private List<ClusterMember> learners() {
+        List<List<String>> wanted = wanted();
+        return members.stream()
+                .filter(member -> member.learner() && wanted.contains(urls(member)))
+                .filter(member -> !external || ClusterGoal.External.isReplacement(member.id()))
+                .toList();
+    }
+
+    private static Idle backOff(ManagedStatus member) {
+        return new Idle(
+                member.getName() + " keeps losing its data, so its next replacement is delayed: check its disk");
+    }
+
+    private Change remove(ClusterMember member, String why) {
+        return change(Kind.REMOVE, member.id(), List.of(), why);
+    }
+
+    private Change change(Kind kind, long memberId, List<String> urls, String why) {
+        return new Change(
+                MembershipChange.newBuilder()
+                        .setKind(kind)
+                        .setMemberId(memberId)
+                        .addAllPeerUrls(urls)
+                        .setMaxLearners(kind == Kind.ADD_LEARNER ? members.size() - voters().size() + 1 : 0)
+                        .build(),
+                why);
+    }
+}

@@ -1,0 +1,37 @@
+package io.garboard.lifecycle.selfmanaged;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+
+/**
+ * Spaces out the replacements of one member, each of which costs the leader a snapshot. The leader counts them, because the
+ * member's disk is what fails. Confined to one thread.
+ */
+final class ReplacementBackoff {
+
+    private static final long FIRST_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final long LONGEST_NANOS = TimeUnit.MINUTES.toNanos(10);
+    private static final long FORGET_NANOS = TimeUnit.HOURS.toNanos(1);
+
+    private record Delay(long sinceNanos, long nanos) {}
+
+    private final Map<List<String>, Delay> delays = new HashMap<>();
+
+    void added(List<String> peerUrls, long nowNanos) {
+        Delay last = delays.get(peerUrls);
+        long nanos = last == null ? 0 : Math.min(LONGEST_NANOS, Math.max(FIRST_NANOS, 2 * last.nanos));
+        delays.put(peerUrls, new Delay(nowNanos, nanos));
+    }
+
+    Set<List<String>> delayed(long nowNanos) {
+        delays.values().removeIf(delay -> nowNanos - delay.sinceNanos >= FORGET_NANOS);
+        return delays.entrySet().stream()
+                .filter(entry -> nowNanos - entry.getValue().sinceNanos < entry.getValue().nanos)
+                .map(Map.Entry::getKey)
+                .collect(Collectors.toSet());
+    }
+}

@@ -1,0 +1,296 @@
+package io.garboard.lifecycle.selfmanaged;
+
+import static io.garboard.lifecycle.selfmanaged.RestorePreparation.waits;
+
+import io.garboard.core.datadir.DataDir;
+import io.garboard.core.peer.Survey;
+import io.garboard.core.peer.wire.ManagedMember;
+import io.garboard.core.peer.wire.ManagedStatus;
+import java.io.IOException;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongPredicate;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Checks the one-time settings while a member runs. A member stops for a restore only once every member is prepared for it, so
+ * a restore that cannot finish stops nobody. Confined to one thread, except where noted.
+ */
+public final class SettingsWatch {
+
+    private static final Logger LOG = LoggerFactory.getLogger(SettingsWatch.class);
+    private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
+    /** A listing can take dozens of requests, and a spent setting can stay for months. */
+    private static final long SPENT_RETRY_NANOS = TimeUnit.HOURS.toNanos(24);
+
+    private final DataDir dir;
+    private final Backups backups;
+    private final RestorePreparation preparation;
+    private final String backend;
+    private final LongSupplier nanoClock;
+
+    private ClusterGoal.@Nullable Restore checked;
+    /** Whether the store has files for that setting. */
+    private boolean possible;
+
+    private boolean rejectionRecorded;
+    private boolean switching;
+    private Survey lastSurvey = Survey.NONE;
+    private long retryNanos;
+    private volatile List<String> decisions;
+
+    private volatile @Nullable Waiting problem;
+
+    SettingsWatch(String name, String backend, DataDir dir, Backups backups, LongSupplier nanoClock)
+            throws IOException {
+        this.preparation = new RestorePreparation(name, dir, backups, nanoClock);
+        this.backend = backend;
+        this.dir = dir;
+        this.backups = backups;
+        this.nanoClock = nanoClock;
+        this.decisions = dir.markers().decisions();
+    }
+
+    /** Makes sure that the setting never acts with these values. */
+    public static void reject(DataDir dir, ClusterGoal.Restore setting, String reason) throws IOException {
+        LOG.error("restore {} is rejected, and the member keeps its data: {}", setting.id(), reason);
+        dir.markers().addDecision(setting.rejection());
+    }
+
+    /** Any thread. */
+    List<String> decisions() {
+        return decisions;
+    }
+
+    void record(String decision) throws IOException {
+        dir.markers().addDecision(decision);
+        decisions = dir.markers().decisions();
+    }
+
+    /** See {@link RestorePreparation#announced}. Any thread. */
+    ManagedStatus prepared() {
+        return preparation.announced();
+    }
+
+    /** Why a setting has no effect; null if none is held up. Any thread. */
+    @Nullable
+    Waiting problem() {
+        return problem;
+    }
+
+    /** Returns whether a restore is pending, so that the others have to be asked. Blocks while it reads the backups. */
+    boolean check(ClusterGoal goal) throws IOException {
+        ClusterGoal.Restore restore = goal.restore();
+        if (switching) {
+            return false;
+        }
+        if (!Objects.equals(restore, checked)) {
+            checked = restore;
+            possible = false;
+            rejectionRecorded = false;
+            lastSurvey = Survey.NONE;
+            retryNanos = nanoClock.getAsLong();
+        }
+        boolean isDue = nanoClock.getAsLong() - retryNanos >= 0;
+        if (restore != null && restore.isPending(decisions)) {
+            if (!goal.listsAll()) {
+                report(waits(restore, "this member has not caught up with the membership yet"));
+                return false;
+            }
+            preparation.follow(restore, goal);
+            if (!possible && isDue) {
+                validate(restore);
+            }
+        }
+        if (restore == null || !restore.isPending(decisions)) {
+            preparation.follow(null, goal);
+            if (restore != null && !decisions.contains(restore.decision()) && !rejectionRecorded && isDue) {
+                recordRejection(restore);
+            }
+            report(ignored(goal));
+            return false;
+        }
+        Waiting obstacle = possible ? preparation.prepare(goal, lastSurvey, backend, true) : null;
+        if (obstacle != null) {
+            report(obstacle);
+        }
+        return true;
+    }
+
+    /** The members' own markers are lost with their volumes. */
+    private void recordRejection(ClusterGoal.Restore restore) {
+        try {
+            backups.recordRejection(restore);
+            rejectionRecorded = true;
+        } catch (IOException e) {
+            retryNanos = nanoClock.getAsLong() + RETRY_NANOS;
+            LOG.warn(
+                    "cannot record in the backup store that restore {} was rejected; remove the setting: {}",
+                    restore.id(),
+                    e.getMessage());
+        }
+    }
+
+    private @Nullable Waiting ignored(ClusterGoal goal) {
+        ClusterGoal.Restore restore = goal.restore();
+        ClusterGoal.ContinueFrom continueFrom = goal.continueFrom();
+        if (restore != null && !decisions.contains(restore.decision())) {
+            return spent("restore " + restore.id() + " was rejected");
+        } else if (restore != null && ClusterGoal.hasChanged(restore.decision(), restore.values(), decisions)) {
+            return spent("restore " + restore.id() + " was carried out with other values");
+        } else if (continueFrom != null
+                && ClusterGoal.hasChanged(continueFrom.decision(), continueFrom.values(), decisions)) {
+            return spent("continue-from " + continueFrom.id() + " was carried out with another member");
+        }
+        return null;
+    }
+
+    private static Waiting spent(String cause) {
+        return new Waiting(Waiting.Reason.RESTORE, cause).then(Action.CORRECT_SETTING);
+    }
+
+    private void validate(ClusterGoal.Restore restore) throws IOException {
+        Backups.Listing listing = backups.list(restore);
+        retryNanos = nanoClock.getAsLong() + RETRY_NANOS;
+        if (listing.histories() == Backups.Histories.UNKNOWN) {
+            report(waits(restore, "the backup store cannot be read: " + listing.detail())
+                    .then(Action.FIX_STORE));
+        } else if (listing.restoreIds().contains(restore.id())) {
+            retryNanos = nanoClock.getAsLong() + SPENT_RETRY_NANOS;
+            report(spent("restore " + restore.id() + " was carried out before, on other data"));
+        } else if (!listing.impossible().isEmpty()) {
+            reject(dir, restore, listing.impossible());
+            decisions = dir.markers().decisions();
+        } else {
+            possible = true;
+        }
+    }
+
+    /**
+     * Returns whether the member is to stop for the pending restore.
+     *
+     * @param connected by member id
+     */
+    boolean mustStop(ManagedStatus own, ClusterGoal goal, Survey peers, LongPredicate connected) throws IOException {
+        ClusterGoal.Restore restore = goal.restore();
+        if (restore == null || !restore.equals(checked) || !restore.isPending(decisions) || !goal.listsAll()) {
+            return false;
+        }
+        lastSurvey = peers;
+        List<ManagedStatus> informed =
+                peers.where(peer -> peer.getDecisionsList().contains(restore.decision()));
+        if (informed.stream().anyMatch(peer -> peer.getClusterId() == own.getClusterId())) {
+            record(restore.decision());
+            return false;
+        } else if (!informed.isEmpty()) {
+            return true;
+        } else if (!peers.where(peer -> peer.getDecisionsList().contains(restore.rejection()))
+                .isEmpty()) {
+            record(restore.rejection());
+            return false;
+        } else if (!own.getLeader() && isAwaited(restore, goal, peers)) {
+            return beginSwitch();
+        } else if (!preparation.isPrepared()) {
+            return false;
+        }
+        Waiting obstacle = obstacleToStopping(restore, own, goal, peers, connected);
+        if (obstacle != null) {
+            report(obstacle);
+            return false;
+        }
+        // Until the founder has stopped, it can still lose what it has staged.
+        ManagedStatus founder = peers.of(goal.founder());
+        return (founder == null || founder.getState() != ManagedStatus.State.RUNNING) && beginSwitch();
+    }
+
+    private static @Nullable Waiting obstacleToStopping(
+            ClusterGoal.Restore restore, ManagedStatus own, ClusterGoal goal, Survey peers, LongPredicate connected) {
+        for (ManagedMember other : goal.except(own.getName())) {
+            ManagedStatus peer = peers.of(other);
+            if (peer == null) {
+                return waits(restore, "it begins when every member has accepted it, but " + peers.silence(other))
+                        .then(Action.LIST_THE_REST);
+            } else if (!RestorePreparation.isPreparedFor(restore, peer)) {
+                return waits(
+                                restore,
+                                "it begins when every member has accepted it, but " + other.getName() + " has not")
+                        .then(Action.SAME_SETTING);
+            } else if (!peer.getWantedList().equals(goal.members())) {
+                return waits(restore, other.getName() + " has another initial-cluster")
+                        .then(Action.SAME_LIST);
+            }
+        }
+        if (Survey.ownUrls(own).isEmpty()) {
+            return null;
+        }
+        List<String> omitted = own.getMembersList().stream()
+                .filter(other -> other.getId() != own.getMemberId() && !other.getLearner() && !names(goal, other))
+                .filter(other -> wouldGoOn(
+                        restore, goal, statusOf(other, own, peers), peers.tlsFailed() || connected.test(other.getId())))
+                .map(other -> other.getName().isEmpty() ? Long.toHexString(other.getId()) : other.getName())
+                .sorted()
+                .toList();
+        return omitted.isEmpty()
+                ? null
+                : waits(
+                                restore,
+                                "initial-cluster omits " + omitted
+                                        + ", which would go on serving beside the restored cluster")
+                        .then(goal.external() == null ? Action.SAME_LIST : Action.DELETE_LIST);
+    }
+
+    private static boolean names(ClusterGoal goal, ManagedMember member) {
+        return goal.members().stream().anyMatch(listed -> listed.getName().equals(member.getName()));
+    }
+
+    private static @Nullable ManagedStatus statusOf(ManagedMember member, ManagedStatus own, Survey peers) {
+        return peers
+                .where(peer -> Survey.hasUsableData(peer)
+                        && peer.getClusterId() == own.getClusterId()
+                        && peer.getMemberId() == member.getId())
+                .stream()
+                .findFirst()
+                .orElse(null);
+    }
+
+    /** Of a member that the list omits. One that leaves stops for the same founder; with external membership, none leaves. */
+    private static boolean wouldGoOn(
+            ClusterGoal.Restore restore, ClusterGoal goal, @Nullable ManagedStatus peer, boolean runs) {
+        if (peer == null) {
+            return runs;
+        }
+        return goal.external() != null
+                || !RestorePreparation.isPreparedFor(restore, peer)
+                || peer.getWantedList().indexOf(goal.founder()) != 0;
+    }
+
+    private boolean beginSwitch() throws IOException {
+        preparation.beginSwitch();
+        switching = true;
+        return true;
+    }
+
+    /** Whether so many have stopped for it that no quorum is left. This member's own checks protect nothing then. */
+    private static boolean isAwaited(ClusterGoal.Restore restore, ClusterGoal goal, Survey peers) {
+        List<ManagedMember> stopped = goal.members().stream()
+                .filter(member -> {
+                    ManagedStatus peer = peers.of(member);
+                    return peer != null
+                            && peer.getState() != ManagedStatus.State.RUNNING
+                            && RestorePreparation.isPreparedFor(restore, peer);
+                })
+                .toList();
+        return stopped.contains(goal.founder()) && goal.members().size() - stopped.size() < goal.majority();
+    }
+
+    private void report(@Nullable Waiting found) {
+        if (found != null && !found.equals(problem)) {
+            LOG.warn("{}", found.text());
+        }
+        problem = found;
+    }
+}

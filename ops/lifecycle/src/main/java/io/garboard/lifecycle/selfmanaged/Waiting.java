@@ -1,0 +1,132 @@
+package io.garboard.lifecycle.selfmanaged;
+
+import io.garboard.console.health.Problem;
+import io.garboard.console.health.ProblemCode;
+import io.garboard.core.peer.Survey;
+import io.garboard.core.peer.wire.ManagedStatus;
+import io.garboard.core.peer.wire.ManagedStatus.State;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Why a member is not ready, or a setting has no effect.
+ *
+ * @param advice what to try, in this order
+ */
+public record Waiting(Reason reason, String cause, List<Advice> advice) {
+
+    /** @param subject the member, id or file that the action names; empty if it names none */
+    public record Advice(Action action, String subject) {
+
+        public String text() {
+            return action.text(subject);
+        }
+    }
+
+    /** Their labels are part of a metric. */
+    public enum Reason {
+        FORMING,
+        JOINING,
+        NO_ANSWER,
+        NO_QUORUM,
+        UNUSABLE_DATA,
+        BACKUP_STORE,
+        SEVERAL_HISTORIES,
+        SEVERAL_CLUSTERS,
+        RESTORE,
+        CONTINUE_FROM,
+        CONFIGURATION,
+        UNWANTED,
+        DISK,
+        SUPERSEDED;
+
+        public String label() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    public Waiting(Reason reason, String cause) {
+        this(reason, cause, List.of());
+    }
+
+    public Waiting then(Action action) {
+        return then(action, "");
+    }
+
+    public Waiting then(Action action, String subject) {
+        return new Waiting(
+                reason,
+                cause,
+                Stream.concat(advice.stream(), Stream.of(new Advice(action, subject)))
+                        .toList());
+    }
+
+    /** For the log and {@code /readyz}. */
+    public String text() {
+        return advice.isEmpty() ? cause : cause + ". " + nextStep();
+    }
+
+    private String nextStep() {
+        return advice.stream().map(Advice::text).collect(Collectors.joining(". "));
+    }
+
+    /** For {@code garboard status}. */
+    public Problem problem() {
+        ProblemCode code = reason == Reason.NO_QUORUM ? ProblemCode.NO_QUORUM : ProblemCode.MEMBER_WAITING;
+        return advised(code.of("Not ready (" + reason.label() + "): " + cause));
+    }
+
+    /** The same for a member that serves meanwhile. */
+    public Problem ignoredSetting() {
+        return advised(ProblemCode.SETTING_IGNORED.of("A setting has no effect: " + cause));
+    }
+
+    private Problem advised(Problem problem) {
+        return advice.isEmpty() ? problem : problem.withNextStep(nextStep() + ".");
+    }
+
+    /**
+     * For a member that finds no leader.
+     *
+     * @param own of a running member, unless one of {@code peers} has usable data
+     */
+    public static Waiting noQuorum(String finding, ManagedStatus own, Survey peers) {
+        List<ManagedStatus> seen = new ArrayList<>(peers.answers().values());
+        seen.add(own);
+        List<ManagedStatus> survivors = new ArrayList<>(peers.where(Survey::hasUsableData));
+        if (own.getState() == State.RUNNING) {
+            survivors.add(own);
+        }
+
+        boolean seesAll = seen.stream()
+                .flatMap(each -> Stream.concat(each.getWantedList().stream(), each.getMembersList().stream()))
+                .allMatch(member ->
+                        member.getName().isEmpty() || Survey.names(seen).contains(member.getName()));
+        return seesAll
+                ? new Waiting(Reason.NO_QUORUM, "the cluster has no quorum: " + finding)
+                        .then(Action.BRING_BACK)
+                        .then(Action.DECIDE, Survey.newest(survivors))
+                : new Waiting(Reason.NO_QUORUM, "this member finds no quorum: " + finding)
+                        .unseen(peers, Action.DECIDE, Survey.newest(survivors));
+    }
+
+    /**
+     * The next step of a member that does not see others. They may be serving, so nothing is decided on its word.
+     *
+     * @param lastResort for when they are gone; left out if one of them evidently runs
+     */
+    public Waiting unseen(Survey peers, Action lastResort, String subject) {
+        Waiting asking = then(Action.ASK_OTHERS);
+        return peers.tlsFailed()
+                ? asking.then(Action.FIX_PEER_TLS)
+                : asking.then(Action.REACH_OTHERS).then(lastResort, subject);
+    }
+
+    public static Waiting severalClusters(String finding) {
+        return new Waiting(Reason.SEVERAL_CLUSTERS, finding + " belong to different clusters")
+                .then(Action.CHOOSE_CLUSTER);
+    }
+}

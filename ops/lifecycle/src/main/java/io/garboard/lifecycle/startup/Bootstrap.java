@@ -1,0 +1,191 @@
+package io.garboard.lifecycle.startup;
+
+import io.garboard.core.cluster.ClusterMember;
+import io.garboard.core.datadir.DataDir;
+import io.garboard.core.datadir.Exclusion;
+import io.garboard.core.datadir.Markers;
+import io.garboard.core.member.MembershipControl;
+import io.garboard.core.member.state.ClusterSettings;
+import io.garboard.core.peer.PeerDirectory;
+import io.garboard.core.peer.PeerDirectory.RemoteCluster;
+import io.garboard.core.wal.WalIdentity;
+import io.garboard.core.wal.WriteAheadLog;
+import java.io.IOException;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds the identity of a member that is not self-managed, at its first start: from {@code --initial-cluster}, or from the cluster
+ * that it joins.
+ *
+ * <p>Source: etcd's {@code server/etcdserver/bootstrap.go}.
+ */
+public final class Bootstrap {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Bootstrap.class);
+    private static final long PROBE_MILLIS = 1_000;
+    private static final long JOIN_MILLIS = 10_000;
+
+    private static final String REJOIN =
+            " It had data in this cluster once and has none now, and rejoining under its old ID"
+                    + " could lose committed writes. Remove it (etcdctl member remove), add it again (etcdctl member add), and start it"
+                    + " with an empty data directory and --initial-cluster-state=existing.";
+
+    /** The member's identity and initial cluster. */
+    public record Result(WalIdentity identity, ClusterSettings settings) {}
+
+    /** The {@code --initial-cluster*} flags. Each method throws if they are inconsistent. */
+    public interface InitialFlags {
+
+        boolean joinsExisting();
+
+        List<String> otherUrls() throws IOException;
+
+        /** This member as a founder. */
+        Result founding() throws IOException;
+
+        /** Finds this member among those of a running cluster. */
+        ClusterMember selfIn(RemoteCluster cluster) throws IOException;
+    }
+
+    private final ClusterSettings rules;
+    private final InitialFlags flags;
+    private final Markers.Wal wal;
+    private final PeerDirectory directory;
+
+    private Bootstrap(ClusterSettings rules, InitialFlags flags, Markers.Wal wal, PeerDirectory directory) {
+        this.rules = rules;
+        this.flags = flags;
+        this.wal = wal;
+        this.directory = directory;
+    }
+
+    /**
+     * Runs before each start.
+     *
+     * @param known the identity in the WAL; null if there is no WAL
+     * @param rules the settings, without founders or remotes
+     * @throws Exclusion.ExcludedException if an earlier run has excluded the member
+     */
+    public static Result run(
+            @Nullable WalIdentity known,
+            ClusterSettings rules,
+            InitialFlags flags,
+            Markers.Wal wal,
+            PeerDirectory directory)
+            throws IOException {
+        Bootstrap bootstrap = new Bootstrap(rules, flags, wal, directory);
+
+        if (known != null) {
+            return bootstrap.restart(known);
+        }
+        return flags.joinsExisting() ? bootstrap.join() : bootstrap.found();
+    }
+
+    /**
+     * The same for a plan, and records whether its data begins a history of backups.
+     *
+     * @param flags null for a self-managed member, whose plan has the identity
+     */
+    public static Result run(Startup.Plan plan, @Nullable InitialFlags flags, DataDir dir, PeerDirectory directory)
+            throws IOException {
+        Result result = flags == null
+                ? new Result(Objects.requireNonNull(plan.identity()), plan.settings())
+                : run(plan.identity(), plan.settings(), flags, dir.markers().wal(), directory);
+        // Backups of older releases are this state's own only if they are newer than that file.
+        if (result.settings().forceNew() || !result.settings().remotes().isEmpty()) {
+            dir.markers().set(Markers.Flag.NEW_HISTORY, result.settings().forceNew());
+        }
+        return result;
+    }
+
+    /**
+     * If the others have moved too, only {@code --initial-cluster} tells where they are.
+     *
+     * @param advertised empty if the flag has its default, which says nothing about where the member is
+     */
+    public static void followMove(
+            MembershipControl member, List<String> advertised, Map<String, List<String>> initialCluster) {
+        for (ClusterMember self : member.members()) {
+            if (self.id() == member.status().memberId()
+                    && !advertised.isEmpty()
+                    && Collections.disjoint(advertised, self.peerUrls())) {
+                LOG.warn(
+                        "--initial-advertise-peer-urls is not the member list's {}. If this member has moved, run etcdctl member update {} --peer-urls={}",
+                        self.peerUrls(),
+                        Long.toHexString(self.id()),
+                        String.join(",", advertised));
+                member.alsoDial(initialCluster);
+            }
+        }
+    }
+
+    private Result restart(WalIdentity identity) throws IOException {
+
+        if (!flags.joinsExisting() && WriteAheadLog.isBlank(wal.disk(), wal.directory())) {
+            // Without the founding entries, no member would ever campaign.
+            Result founding = flags.founding();
+            if (founding.identity().equals(identity)) {
+                return founding;
+            }
+        }
+        return new Result(identity, rules);
+    }
+
+    private Result found() throws IOException {
+        Result founding = flags.founding();
+        long memberId = founding.identity().memberId();
+        Exclusion.check(wal, memberId);
+        for (ClusterMember member : runningMembers()) {
+            if (member.id() == memberId && !member.clientUrls().isEmpty()) {
+                throw lostData(memberId, "has already been bootstrapped.");
+            }
+        }
+        if (founding.settings().founders().size() == 1 && !rules.forceNew()) {
+            wal.setBootstrappedAlone(true);
+        }
+        return founding;
+    }
+
+    private List<ClusterMember> runningMembers() throws IOException {
+        List<String> others = flags.otherUrls();
+        try {
+            return others.isEmpty()
+                    ? List.of()
+                    : directory.ask(others, PROBE_MILLIS).members();
+        } catch (PeerDirectory.IncompatiblePeerException e) {
+            // They may be about to be replaced too.
+            LOG.warn("{}", e.getMessage());
+        } catch (IOException e) {
+            LOG.debug("no other member runs yet", e);
+        }
+        return List.of();
+    }
+
+    private Result join() throws IOException {
+        List<String> others = flags.otherUrls();
+        RemoteCluster cluster;
+        try {
+            cluster = directory.ask(others, JOIN_MILLIS);
+        } catch (IOException e) {
+            throw new IOException("cannot fetch cluster info from peer urls: " + e.getMessage(), e);
+        }
+        ClusterMember self = flags.selfIn(cluster);
+        Exclusion.check(wal, self.id());
+        if (self.isStarted()) {
+            throw lostData(self.id(), "has run before.");
+        }
+        return new Result(
+                new WalIdentity(cluster.clusterId(), self.id()), rules.forFirstStart(List.of(), cluster.members()));
+    }
+
+    private IOException lostData(long memberId, String finding) {
+        Exclusion.LOST_DATA.record(wal, memberId);
+        return new IOException("member " + Long.toHexString(memberId) + " " + finding + REJOIN);
+    }
+}

@@ -1,0 +1,385 @@
+package io.garboard.lifecycle.startup;
+
+import static io.garboard.core.peer.Survey.names;
+
+import io.garboard.core.peer.Survey;
+import io.garboard.core.peer.wire.ManagedMember;
+import io.garboard.core.peer.wire.ManagedStatus;
+import io.garboard.core.peer.wire.ManagedStatus.State;
+import io.garboard.core.peer.wire.StoredBackups;
+import io.garboard.lifecycle.selfmanaged.Action;
+import io.garboard.lifecycle.selfmanaged.Backups;
+import io.garboard.lifecycle.selfmanaged.ClusterGoal;
+import io.garboard.lifecycle.selfmanaged.RestorePreparation;
+import io.garboard.lifecycle.selfmanaged.Waiting;
+import io.garboard.lifecycle.selfmanaged.Waiting.Reason;
+import io.garboard.lifecycle.startup.Step.Found;
+import io.garboard.lifecycle.startup.Step.Join;
+import io.garboard.lifecycle.startup.Step.NoteDecision;
+import io.garboard.lifecycle.startup.Step.Obsolete;
+import io.garboard.lifecycle.startup.Step.Reject;
+import io.garboard.lifecycle.startup.Step.Restore;
+import io.garboard.lifecycle.startup.Step.Start;
+import io.garboard.lifecycle.startup.Step.Wait;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The part of {@link StartPolicy} in which a self-managed member goes by the other members and the backup store.
+ *
+ * @param finding why its data is unusable, if it is
+ * @param mayRun whether it can start on its data as it is
+ * @param hasVoters whether its data has other voters, whatever its list says
+ */
+record ClusterPolicy(
+        ManagedStatus own, String finding, boolean mayRun, boolean hasVoters, ClusterGoal goal, Peers outside) {
+
+    Step decide() {
+        ClusterGoal.Restore restore = goal.restore();
+        if (!goal.listsAll()
+                && own.getState() == State.STOPPED
+                && mayRun
+                && (hasVoters || goal.hasPendingRestore(own.getDecisionsList()))) {
+            // The members are not recorded yet. It reads them from its data when it runs.
+            return new Start(false);
+        }
+        if (restore != null && restore.isPending(own.getDecisionsList())) {
+            return restore(restore);
+        }
+        if (own.getState() != State.STOPPED) {
+            return withoutData();
+        }
+        ClusterGoal.ContinueFrom continueFrom = goal.continueFrom();
+        if (continueFrom != null && !own.getDecisionsList().contains(continueFrom.decision())) {
+            return continueFrom(continueFrom);
+        }
+        return new Start(false);
+    }
+
+    private Step withoutData() {
+        if (Survey.ownUrls(own).isEmpty()) {
+            return hold(unwanted());
+        }
+        List<ManagedStatus> leaders = peers().where(ManagedStatus::getLeader);
+        // A forced cluster has the id of the one that it left.
+        if (leaders.stream().anyMatch(one -> leaders.stream().anyMatch(other -> !Survey.isSameCluster(one, other)))) {
+            return hold(Waiting.severalClusters(names(leaders).toString()));
+        }
+        List<ManagedStatus> inviters = peers().where(peer -> Survey.lists(peer, outside.candidateId()));
+        if (!inviters.isEmpty()) {
+            return new Join(inviters.get(0), outside.candidateId());
+        }
+        Step external = goal.external() == null ? null : new ExternalPolicy(own, finding, goal, outside).decide();
+        if (external != null) {
+            return external;
+        }
+        Waiting obstacle = leaders.isEmpty() ? obstacleToFounding() : joining(leaders.get(0));
+        return obstacle == null ? foundOrRestore() : new Wait(obstacle, true);
+    }
+
+    private Waiting joining(ManagedStatus leader) {
+        boolean named = peers().where(peer -> peer.getState() == State.RUNNING).stream()
+                .flatMap(peer -> peer.getWantedList().stream())
+                .anyMatch(member -> member.getPeerUrlsList().equals(Survey.ownUrls(own)));
+        if (!named) {
+            return new Waiting(Reason.CONFIGURATION, "no running member has this one in its --initial-cluster")
+                    .then(Action.SAME_LIST);
+        }
+        return notAdded(leader);
+    }
+
+    static Waiting notAdded(ManagedStatus leader) {
+        return new Waiting(
+                Reason.JOINING,
+                "the leader " + leader.getName() + " has not added this member yet"
+                        + (leader.getWaiting().isEmpty() ? "" : ": " + leader.getWaiting()));
+    }
+
+    private @Nullable Waiting obstacleToFounding() {
+        List<ManagedStatus> survivors = peers().where(Survey::hasUsableData);
+        if (!survivors.isEmpty()) {
+            return Waiting.noQuorum(
+                    "of the members that answer, " + names(survivors) + " have data, and none is a self-managed leader",
+                    own,
+                    peers());
+        }
+        for (ManagedMember other : goal.except(own.getName())) {
+            if (peers().of(other) == null) {
+                return new Waiting(Reason.NO_ANSWER, peers().silence(other) + ", and may have the cluster's data")
+                        .unseen(peers(), Action.DELIST, other.getName());
+            }
+        }
+        List<ManagedStatus> damaged = peers().where(peer -> peer.getState() != State.EMPTY);
+        ClusterGoal.ContinueFrom setting = goal.continueFrom();
+        if (setting != null
+                && setting.isDisposable()
+                && !own.getDecisionsList().contains(setting.decision())
+                && damaged.stream().noneMatch(peer -> peer.getDecisionsList().contains(setting.decision()))) {
+            return obstacleToFounder();
+        }
+        if (own.getState() != State.EMPTY || !damaged.isEmpty()) {
+            return new Waiting(
+                            Reason.UNUSABLE_DATA,
+                            (damaged.isEmpty()
+                                            ? "this member's data is unusable (" + finding + ")"
+                                            : "the data of " + names(damaged) + " is unusable")
+                                    + ", and no cluster can replace it")
+                    .then(Action.REPAIR_OR_RESTORE);
+        }
+        return obstacleToFounder();
+    }
+
+    /** Every other member has answered. */
+    private @Nullable Waiting obstacleToFounder() {
+        List<ManagedStatus> dissenters =
+                peers().where(peer -> !peer.getWantedList().equals(goal.members()));
+        if (!dissenters.isEmpty()) {
+            return new Waiting(Reason.CONFIGURATION, names(dissenters) + " have another --initial-cluster")
+                    .then(Action.SAME_LIST);
+        }
+        ManagedStatus founder = peers().of(goal.founder());
+        if (!goal.founder().getName().equals(own.getName())) {
+            return new Waiting(
+                    Reason.FORMING,
+                    goal.founder().getName() + " bootstraps or restores the cluster, and has not done so yet"
+                            + (founder == null || founder.getWaiting().isEmpty() ? "" : ": " + founder.getWaiting()));
+        }
+        return outside.quiet()
+                ? null
+                : new Waiting(Reason.FORMING, "listening for running members").then(Action.LIST_OR_STOP_CALLER);
+    }
+
+    private Step foundOrRestore() {
+        Backups.Listing listing = outside.backups().get();
+        Waiting elsewhere = listing.histories() == Backups.Histories.UNKNOWN ? null : backupsElsewhere(listing);
+        if (elsewhere != null) {
+            return new Wait(elsewhere, true);
+        }
+        return switch (listing.histories()) {
+            case NONE ->
+                goal.mayFound()
+                        ? new Found()
+                        : new Wait(
+                                new Waiting(Reason.CONFIGURATION, "there is no data and no backup")
+                                        .then(Action.ALLOW_BOOTSTRAP),
+                                true);
+            case ONE -> new Restore(null);
+            case IN_USE ->
+                new Wait(
+                        new Waiting(
+                                        Reason.BACKUP_STORE,
+                                        "the backup store was written a moment ago (" + listing.detail() + ")")
+                                .then(Action.OWN_STORE),
+                        true);
+            case SEVERAL ->
+                new Wait(
+                        new Waiting(
+                                        Reason.SEVERAL_HISTORIES,
+                                        "the backup store has several lineages: " + listing.detail())
+                                .then(Action.CHOOSE_TIMELINE),
+                        true);
+            case UNKNOWN -> new Wait(unreadable(listing), true);
+        };
+    }
+
+    /** Another member may have a store of its own, with a newer state. */
+    private @Nullable Waiting backupsElsewhere(Backups.Listing listing) {
+        for (ManagedMember other : goal.except(own.getName())) {
+            ManagedStatus peer = peers().of(other);
+            if (peer == null || !peer.hasBackups()) {
+                continue;
+            }
+            StoredBackups stored = peer.getBackups();
+            if (!stored.getError().isEmpty()) {
+                return new Waiting(
+                                Reason.BACKUP_STORE,
+                                peer.getName() + " may have a newer backup, but cannot read its store: "
+                                        + stored.getError())
+                        .then(Action.FIX_STORE);
+            } else if (!stored.getListed()) {
+                return new Waiting(Reason.FORMING, peer.getName() + " has not listed its backup store yet");
+            } else if (stored.getRevision() > listing.revision()) {
+                return new Waiting(
+                                Reason.BACKUP_STORE,
+                                "the members do not share one backup store: that of " + peer.getName()
+                                        + " has revision "
+                                        + stored.getRevision() + ", and that of " + own.getName() + " only "
+                                        + listing.revision())
+                        .then(Action.SHARE_STORE);
+            }
+        }
+        return null;
+    }
+
+    /** This member's data is from before the setting, or it has none. */
+    private Step restore(ClusterGoal.Restore setting) {
+        List<ManagedStatus> informed =
+                peers().where(peer -> peer.getDecisionsList().contains(setting.decision()));
+        List<ManagedStatus> rejecting =
+                peers().where(peer -> peer.getDecisionsList().contains(setting.rejection()));
+        if (informed.isEmpty() && !rejecting.isEmpty()) {
+            return own.getState() == State.STOPPED
+                    ? new Reject(setting, names(rejecting) + " rejected it")
+                    : withoutData();
+        }
+        if (informed.isEmpty()) {
+            Backups.Listing listing = outside.backups().get();
+            // A restore that may not work must not cost the quorum. The running member checks it again.
+            boolean mayServe = own.getState() == State.STOPPED
+                    && mayRun
+                    && goal.pending(own.getDecisionsList()).equals(List.of(setting.decision()))
+                    && !outside.prepared();
+            if (listing.histories() == Backups.Histories.UNKNOWN) {
+                return mayServe ? new Start(false) : hold(unreadable(listing));
+            }
+            if (!listing.restoreIds().contains(setting.id())) {
+                if (!listing.impossible().isEmpty()) {
+                    return own.getState() == State.STOPPED
+                            ? new Reject(setting, listing.impossible())
+                            : hold(new Waiting(
+                                            Reason.RESTORE,
+                                            "restore " + setting.id() + " is impossible: " + listing.impossible())
+                                    .then(Action.CORRECT_SETTING));
+                }
+                if (!goal.listsAll()) {
+                    return hold(new Waiting(
+                                    Reason.RESTORE,
+                                    "restore " + setting.id() + " waits: this member does not know the others")
+                            .then(Action.SETTING_NEEDS_MEMBERS));
+                }
+                if (!outside.prepared()) {
+                    return prepare(setting, mayServe);
+                }
+                Waiting obstacle = obstacleToRestore(setting);
+                if (obstacle == null && setting.isOfNewest()) {
+                    obstacle = backupsElsewhere(listing);
+                }
+                return obstacle == null ? new Restore(setting) : hold(obstacle);
+            }
+        }
+        if (own.getState() != State.STOPPED) {
+            return withoutData();
+        }
+        if (informed.stream().anyMatch(peer -> peer.getClusterId() == own.getClusterId())) {
+            return new NoteDecision(setting.decision());
+        }
+        return informed.stream().anyMatch(ManagedStatus::getLeader)
+                ? new Obsolete()
+                : hold(new Waiting(
+                                Reason.RESTORE,
+                                "restore " + setting.id()
+                                        + " was carried out, but not on this member's data, and the restored"
+                                        + " cluster does not answer")
+                        .then(Action.CORRECT_SETTING));
+    }
+
+    /** A member with peers prepares while it runs, since they may need its vote. */
+    private Step prepare(ClusterGoal.Restore setting, boolean mayServe) {
+        Waiting obstacle = outside.obstacle();
+        if (mayServe
+                && (obstacle != null || hasVoters || !goal.except(own.getName()).isEmpty())) {
+            return new Start(false);
+        }
+        if (own.getState() != State.STOPPED && Survey.ownUrls(own).isEmpty()) {
+            return hold(unwanted());
+        }
+        return obstacle != null ? hold(obstacle) : new Step.PrepareRestore();
+    }
+
+    private @Nullable Waiting obstacleToRestore(ClusterGoal.Restore setting) {
+        if (Survey.ownUrls(own).isEmpty()) {
+            // Its data could form the old cluster again, so it has not left until that is marked obsolete.
+            return own.getState() != State.STOPPED
+                    ? unwanted()
+                    : new Waiting(Reason.RESTORE, "this member leaves once restore " + setting.id() + " is done");
+        }
+        for (ManagedMember other : goal.except(own.getName())) {
+            ManagedStatus peer = peers().of(other);
+            if (peer == null || peer.getState() == State.RUNNING || !RestorePreparation.isPreparedFor(setting, peer)) {
+                return new Waiting(
+                                Reason.RESTORE,
+                                "restore " + setting.id() + " begins when every member has stopped for it, but "
+                                        + (peer == null ? peers().silence(other) : other.getName() + " has not"))
+                        .then(Action.SAME_SETTING);
+            }
+        }
+        return obstacleToFounder();
+    }
+
+    /** This member's data is from before the setting. */
+    private Step continueFrom(ClusterGoal.ContinueFrom setting) {
+        List<ManagedStatus> cluster =
+                peers().where(peer -> Survey.hasUsableData(peer) && peer.getClusterId() == own.getClusterId());
+        if (cluster.stream().anyMatch(peer -> peer.getLeader() && Survey.lists(peer, own.getMemberId()))) {
+            return new NoteDecision(setting.decision());
+        }
+        // The quorum may not be lost at all, so it is tried first.
+        boolean mayElect = mayRun && !own.getDecisionsList().contains(setting.leaderless());
+        for (ManagedStatus peer : cluster) {
+            if (peer.getLeader() && !peer.getDecisionsList().contains(setting.decision())) {
+                return new NoteDecision(setting.decision());
+            } else if (peer.getLeader()) {
+                // Members that still run the old cluster may have had a leader until this restart.
+                long running = cluster.stream()
+                        .filter(other -> Survey.lists(other, own.getMemberId()))
+                        .count();
+                return mayElect && running > 0 && running + 1 >= goal.majority() ? new Start(false) : new Obsolete();
+            }
+        }
+        if (mayElect && peers().reachesMajority(own.getClusterId(), goal.majority())) {
+            return new Start(false);
+        }
+        String source = source(setting);
+        if (source.equals(own.getName())) {
+            // The others found the setting unnecessary when they had a quorum.
+            boolean spent =
+                    cluster.stream().anyMatch(peer -> peer.getDecisionsList().contains(setting.decision()));
+            if (spent) {
+                return new NoteDecision(setting.decision());
+            }
+            // Members that run may be about to elect a leader, and would then serve beside this one.
+            return outside.quiet() && cluster.stream().noneMatch(peer -> peer.getState() == State.RUNNING)
+                    ? new Start(true)
+                    : hold(new Waiting(
+                                    Reason.CONTINUE_FROM, "the cluster continues from this member once no other runs")
+                            .then(Action.RESTART_WITH_SETTING));
+        }
+        return hold(new Waiting(
+                        Reason.CONTINUE_FROM, "the cluster is to continue from " + source + ", which does not lead yet")
+                .then(Action.RESTART_WITH_SETTING));
+    }
+
+    /** A member is passed over only if it reports that it has no data, so that two never choose themselves. */
+    private String source(ClusterGoal.ContinueFrom setting) {
+        List<String> lost =
+                names(peers().where(peer -> peer.getState() == State.EMPTY || peer.getState() == State.UNUSABLE));
+        if (!setting.isDisposable() || !lost.contains(setting.member())) {
+            return setting.member();
+        }
+        return goal.members().stream()
+                .map(ManagedMember::getName)
+                .filter(name -> !lost.contains(name))
+                .findFirst()
+                .orElse(setting.member());
+    }
+
+    private Survey peers() {
+        return outside.survey();
+    }
+
+    private Waiting unwanted() {
+        return new Waiting(Reason.UNWANTED, "--initial-cluster does not name " + own.getName())
+                .then(Action.LIST_OR_STOP);
+    }
+
+    static Waiting unreadable(Backups.Listing listing) {
+        return new Waiting(
+                        Reason.BACKUP_STORE,
+                        "the backup store may hold this cluster's data, but cannot be read: " + listing.detail())
+                .then(Action.FIX_STORE);
+    }
+
+    private static Wait hold(Waiting waiting) {
+        return new Wait(waiting, false);
+    }
+}

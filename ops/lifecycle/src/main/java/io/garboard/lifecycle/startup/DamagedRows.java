@@ -1,0 +1,99 @@
+package io.garboard.lifecycle.startup;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.TextFormat;
+import io.garboard.core.datadir.DataDir;
+import io.garboard.core.datadir.Engines;
+import io.garboard.core.datadir.Exclusion;
+import io.garboard.core.datadir.Markers;
+import io.garboard.core.datadir.Name;
+import io.garboard.core.datadir.Swap;
+import io.garboard.core.row.Revision;
+import io.garboard.core.storage.ChecksummedStorage;
+import io.garboard.core.storage.ChecksummedStorage.DamagedRow;
+import io.garboard.core.storage.LocalRows;
+import io.garboard.core.storage.Tables;
+import io.garboard.core.storage.VerifiedStorage;
+import io.garboard.core.wal.UnusableDataException;
+import io.garboard.core.wal.WalIdentity;
+import io.garboard.etcd.mvcc.KeyValue;
+import io.garboard.spi.storage.StateMachineStorage;
+import io.garboard.spi.storage.StorageException;
+import java.io.IOException;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Names an engine's corrupt rows, so that an operator knows what would be lost, and drops them. */
+final class DamagedRows {
+
+    private static final Logger LOG = LoggerFactory.getLogger(DamagedRows.class);
+
+    private static final int NAMED_MAX = 20;
+
+    private DamagedRows() {}
+
+    /**
+     * Finds the corrupt rows.
+     *
+     * @param finding why the engine is known to be corrupt
+     * @throws UnusableDataException that names them, unless they may be dropped
+     */
+    static void drop(DirState state, Engines engines, boolean allowed, String finding)
+            throws IOException, StorageException {
+        DataDir dir = state.dir();
+        try (StateMachineStorage engine = engines.open(dir.path(Name.STORAGE))) {
+            List<DamagedRow> rows = engine instanceof VerifiedStorage verified ? verified.damagedRows() : List.of();
+            String text = rows.isEmpty() ? "the backend may lack rows: " + finding : describe(rows);
+            if (!allowed) {
+                throw new UnusableDataException(text
+                        + ". Check the disk, and restore a backup; or start once with --drop-damaged-rows to"
+                        + " continue without them: an older value of the same key may reappear");
+            }
+            // It may still have the writes of these rows.
+            if (state.hasWal()) {
+                var unused = new Swap(dir).copyWal(false);
+            }
+            WalIdentity identity = state.identity();
+            if (state.replaceable() && identity != null) {
+                // Until the new cluster is forced, this engine must not rejoin the old one.
+                dir.markers().wal().exclude(Exclusion.DIVERGED, identity.memberId());
+            }
+            LOG.error("{}: dropped because --drop-damaged-rows is set", text);
+            LocalRows.delete(engine);
+            if (engine instanceof VerifiedStorage verified) {
+                verified.drop(rows);
+            }
+        }
+        dir.markers().set(Markers.Flag.CORRUPT, false);
+    }
+
+    private static String describe(List<DamagedRow> rows) {
+        String named = rows.stream().limit(NAMED_MAX).map(DamagedRows::describe).collect(Collectors.joining(", "));
+        return "corrupt rows in the backend: " + rows.size() + " (" + named + (rows.size() > NAMED_MAX ? ", …)" : ")");
+    }
+
+    private static String describe(DamagedRow row) {
+        if (!row.table().equals(Tables.KEY)) {
+            return "table " + row.table().name() + " key "
+                    + HexFormat.of().formatHex(row.key().toByteArray());
+        }
+        long revision = Revision.mainOf(row.key().toByteArray());
+        return clientKey(row.value(), revision) + " at revision " + revision;
+    }
+
+    /** Prints the key only if the row still parses: a corrupt key length could expose part of a secret value. */
+    private static String clientKey(ByteString value, long revision) {
+        try {
+            KeyValue kv = KeyValue.parseFrom(value.substring(0, value.size() - ChecksummedStorage.CHECKSUM_BYTES));
+            return kv.getModRevision() == revision
+                    ? '"' + TextFormat.escapeBytes(kv.getKey()) + '"'
+                    : "an unreadable key";
+        } catch (InvalidProtocolBufferException | IndexOutOfBoundsException e) {
+            return "an unreadable key";
+        }
+    }
+}

@@ -1,0 +1,156 @@
+package io.garboard.lifecycle.startup;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.garboard.core.backup.SavedState;
+import io.garboard.core.datadir.DataDir;
+import io.garboard.core.datadir.Exclusion;
+import io.garboard.core.datadir.KeptCopy;
+import io.garboard.core.datadir.Name;
+import io.garboard.core.datadir.Swap;
+import io.garboard.core.wal.DiskFile;
+import io.garboard.core.wal.WalCorruptException;
+import io.garboard.core.wal.WalIdentity;
+import io.garboard.core.wal.WriteAheadLog;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a data directory holds, as far as its names and headers tell. Corrupt rows and records show only when a member opens them:
+ * see {@link Finding}.
+ *
+ * @param interrupted null if no swap is
+ * @param incomplete whether a self-managed member is replacing its data
+ * @param backend that wrote the engine, or without one the newest kept engine; empty if that is not recorded
+ * @param replaceable whether another voter has the data too
+ * @param rebuilding whether the engine replaces a quarantined one, and may lack data
+ * @param identity null without a WAL, or if nothing in it is readable
+ * @param walFromStart whether the WAL still begins with the first entry, and no snapshot is ahead of it
+ * @param unused whether the member had no keys when another cluster claimed it
+ * @param obsolete whether the member was removed, or its cluster replaced
+ * @param decisions the one-time settings that this data has behind it
+ */
+public record DirState(
+        DataDir dir,
+        Content content,
+        Swap.@Nullable Interrupted interrupted,
+        boolean incomplete,
+        Engine engine,
+        String backend,
+        boolean replaceable,
+        boolean rebuilding,
+        boolean hasWal,
+        @Nullable WalIdentity identity,
+        boolean walFromStart,
+        @Nullable Exclusion exclusion,
+        boolean unused,
+        boolean obsolete,
+        List<String> decisions,
+        List<KeptCopy> copies,
+        List<Path> etcdCopies) {
+
+    private static final int BACKEND_BYTES_MAX = 128;
+
+    /** Whose files {@code member} holds. */
+    public enum Content {
+        NOTHING,
+        GARBOARD,
+        ETCD,
+        BOTH,
+        /** etcd's WAL without its database. */
+        WAL_ONLY,
+        UNFINISHED_RESTORE,
+        /** Another process has made a member where an interrupted import had moved etcd's away. */
+        OVERWRITTEN_IMPORT
+    }
+
+    public enum Engine {
+        ABSENT,
+        PRESENT,
+        /** An earlier run has found corruption, or the file that names the backend is not text. */
+        CORRUPT
+    }
+
+    /** Only reads, and takes no lock. */
+    public static DirState inspect(DataDir dir) throws IOException {
+        boolean hasEngine = dir.isUsed(Name.STORAGE);
+        List<KeptCopy> copies = dir.copies();
+        DataDir marked = hasEngine
+                ? dir
+                : copies.stream().filter(KeptCopy::hasEngine).map(KeptCopy::dir).reduce(dir, (older, newer) -> newer);
+        String backend = backend(marked);
+        boolean garbled = hasEngine && !backend.chars().allMatch(c -> c >= ' ' && c <= '~');
+        Content content = content(dir);
+        WalIdentity identity = content == Content.GARBOARD ? identity(dir) : null;
+        return new DirState(
+                dir,
+                content,
+                new Swap(dir).interrupted(),
+                dir.has(Name.SETTING_ASIDE) || dir.has(Name.INCOMPLETE),
+                !hasEngine ? Engine.ABSENT : garbled || dir.has(Name.CORRUPT) ? Engine.CORRUPT : Engine.PRESENT,
+                garbled ? "" : backend,
+                dir.has(Name.REPLACEABLE),
+                dir.has(Name.REBUILD),
+                dir.hasWal(),
+                identity,
+                WriteAheadLog.hasSegmentUpTo(dir.disk(), dir.wal(), 1) && !dir.has(Name.INSTALL),
+                identity == null ? null : dir.markers().wal().exclusion(identity.memberId()),
+                dir.has(Name.UNUSED),
+                dir.has(Name.OBSOLETE),
+                dir.markers().decisions(),
+                copies,
+                dir.etcdCopies());
+    }
+
+    /** Whether Garboard has written here, whatever else has. */
+    public static boolean isGarboards(DataDir dir) throws IOException {
+        return dir.has(Name.LOCK) || dir.has(Name.STORAGE);
+    }
+
+    private static Content content(DataDir dir) throws IOException {
+        if (dir.has(Name.IMPORTING) && dir.has(Name.MEMBER) && !dir.has(Name.IMPORTED)) {
+            return Content.OVERWRITTEN_IMPORT;
+        } else if (isGarboards(dir)) {
+            return dir.has(Name.ETCD_DATABASE) && hasApplied(dir.path(Name.ETCD_DATABASE))
+                    ? Content.BOTH
+                    : Content.GARBOARD;
+        } else if (dir.has(Name.ETCD_DATABASE)) {
+            return Content.ETCD;
+        } else if (DataDir.of(dir.disk(), dir.root(), null).isUsed(Name.WAL)) {
+            return Content.WAL_ONLY;
+        }
+        return !dir.has(Name.MEMBER) && dir.has(Name.UNFINISHED) ? Content.UNFINISHED_RESTORE : Content.NOTHING;
+    }
+
+    /** An etcd that fails on Garboard's WAL, as after kubeadm upgrade, leaves an empty database. */
+    private static boolean hasApplied(Path database) throws IOException {
+        if (Files.size(database) == 0) {
+            return false;
+        }
+        try (SavedState stray = SavedState.open(database, true)) {
+            return stray.appliedIndex() > 0;
+        }
+    }
+
+    private static String backend(DataDir dir) throws IOException {
+        if (!dir.has(Name.ENGINE)) {
+            return "";
+        }
+        ByteBuffer bytes = ByteBuffer.allocate(BACKEND_BYTES_MAX);
+        try (DiskFile file = dir.disk().openReadOnly(dir.path(Name.ENGINE))) {
+            return new String(bytes.array(), 0, file.read(bytes, 0), US_ASCII).strip();
+        }
+    }
+
+    private static @Nullable WalIdentity identity(DataDir dir) throws IOException {
+        try {
+            return WriteAheadLog.identity(dir.disk(), dir.wal());
+        } catch (WalCorruptException e) {
+            return dir.markers().wal().owner();
+        }
+    }
+}

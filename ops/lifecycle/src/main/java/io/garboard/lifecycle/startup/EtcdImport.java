@@ -1,0 +1,206 @@
+package io.garboard.lifecycle.startup;
+
+import io.garboard.core.backup.SavedState;
+import io.garboard.core.backup.StoppedEtcd;
+import io.garboard.core.cluster.ClusterMember;
+import io.garboard.core.datadir.DataDir;
+import io.garboard.core.datadir.Engines;
+import io.garboard.core.datadir.Markers;
+import io.garboard.core.datadir.Name;
+import io.garboard.core.datadir.Swap;
+import io.garboard.core.member.bootstrap.LogBootstrap;
+import io.garboard.core.peer.Survey;
+import io.garboard.core.peer.wire.EtcdPosition;
+import io.garboard.core.peer.wire.ManagedStatus;
+import io.garboard.core.raft.LogPosition;
+import io.garboard.core.storage.VerifiedStorage;
+import io.garboard.core.wal.WalIdentity;
+import io.garboard.lifecycle.selfmanaged.Waiting;
+import io.garboard.lifecycle.selfmanaged.WaitingLog;
+import io.garboard.spi.storage.StateMachineStorage;
+import io.garboard.spi.storage.StorageException;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Replaces the data directory of a stopped etcd with a Garboard member of the same ids. Changes nothing until the other voters have
+ * stopped etcd too.
+ */
+public final class EtcdImport implements Waiter<Step>, Closeable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(EtcdImport.class);
+    private static final int PROGRESS_SHIFT = 28;
+
+    /** Fails if data of this size would reject every write. */
+    public interface Quota {
+        void check(long inUseBytes) throws IOException;
+    }
+
+    private final DataDir dir;
+    private final Engines engines;
+    private final Quota quota;
+    private final StartEnvironment environment;
+    private final WaitingLog log;
+    private final StoppedEtcd.Log etcd;
+    private final ManagedStatus own;
+    private final Closeable lock;
+
+    /** After {@link #check}. Reads all of etcd's data, while the other members still serve. */
+    public EtcdImport(DataDir dir, String name, Engines engines, Quota quota, StartEnvironment environment)
+            throws IOException {
+        this.dir = dir;
+        this.engines = engines;
+        this.quota = quota;
+        this.environment = environment;
+        this.log = new WaitingLog(environment.nanoClock());
+        this.etcd = StoppedEtcd.log(dir.root());
+        this.own = status(name);
+        this.lock = StoppedEtcd.lock(dir.root());
+        try (SavedState state = StoppedEtcd.open(dir.root())) {
+            SavedState.Summary summary = state.check();
+            if (etcd.members().size() > 1) {
+                quota.check(VerifiedStorage.rowBytes(summary.rows(), summary.valueBytes()));
+                try (StagedMember trial = StagedMember.beside(dir)) {
+                    createBackend(trial);
+                }
+            }
+        } catch (IOException | RuntimeException e) {
+            lock.close();
+            throw e;
+        }
+    }
+
+    /** Refuses a directory that cannot be imported in place. Changes nothing. */
+    public static void check(DataDir dir) throws IOException {
+        Path root = dir.root();
+        if (dir.hasOwnWalDirectory()) {
+            throw new IOException("etcd's data cannot be imported with --wal-dir: move etcd's WAL files to "
+                    + DataDir.of(dir.disk(), root, null).wal() + ", and start without the flag");
+        }
+        StoppedEtcd.lock(root).close();
+        for (Path part : List.of(dir.path(Name.MEMBER), dir.path(Name.WAL), dir.path(Name.SNAP))) {
+            // The new member would silently live on another disk than etcd's.
+            if (Files.isSymbolicLink(part)
+                    || !Files.getAttribute(part, "unix:dev").equals(Files.getAttribute(root, "unix:dev"))) {
+                throw new IOException(part
+                        + " is a link or a mount point, so it cannot be imported in place: run garboard snapshot restore "
+                        + root + " --data-dir NEW-DIRECTORY");
+            }
+        }
+    }
+
+    private ManagedStatus status(String name) throws IOException {
+        if (etcd.members().stream()
+                .noneMatch(each -> each.id() == etcd.identity().memberId())) {
+            throw new IOException("the etcd in " + dir.root()
+                    + " is not listed as a member in its own database, so its data may be stale:"
+                    + " restore a snapshot of the cluster with garboard snapshot restore");
+        }
+        return ManagedStatus.newBuilder()
+                .setState(ManagedStatus.State.ETCD)
+                .setName(name)
+                .setClusterId(etcd.identity().clusterId())
+                .setMemberId(etcd.identity().memberId())
+                .addAllMembers(etcd.members().stream().map(Survey::describe).toList())
+                .setEtcdPosition(EtcdPosition.newBuilder()
+                        .setTerm(etcd.last().term())
+                        .setIndex(etcd.last().index()))
+                .build();
+    }
+
+    @Override
+    public ManagedStatus status() {
+        return own;
+    }
+
+    @Override
+    public @Nullable Waiting waiting() {
+        return log.current();
+    }
+
+    @Override
+    public List<List<String>> targets() {
+        return ImportPolicy.targets(own);
+    }
+
+    /** Returns the step that it has carried out. */
+    @Override
+    public @Nullable Step next(@Nullable Survey survey) throws IOException {
+        if (survey == null && etcd.members().size() > 1) {
+            return null;
+        }
+        Step step = new ImportPolicy(own, survey == null ? Survey.NONE : survey).decide();
+        if (step instanceof Step.Wait wait) {
+            log.set(wait.waiting());
+            return null;
+        }
+        log.set(null);
+        try (StagedMember made = StagedMember.beside(dir)) {
+            EtcdPosition position = step instanceof Step.Join join ? join(made, join.inviter()) : importState(made);
+            new Markers.Wal(dir.disk(), made.wal())
+                    .setImported(new LogPosition(position.getIndex(), position.getTerm()));
+            new Swap(dir).commitImport();
+        }
+        return step;
+    }
+
+    private EtcdPosition importState(StagedMember made) throws IOException {
+        WalIdentity identity = etcd.identity();
+        LOG.info("importing etcd's data in {}", dir.root());
+        long revision = made.fill(
+                engines, environment.random().nextLong(), environment.random(), (engine, work) -> copy(engine));
+        // This member first: a joining one that has only the first entries must not take itself for the only voter.
+        List<ClusterMember> founders = etcd.members().stream()
+                .sorted(Comparator.comparing(each -> each.id() != identity.memberId()))
+                .toList();
+        LogBootstrap.create(environment.wal(dir), made.wal(), identity, founders, etcd.commands());
+        LOG.info(
+                "imported etcd's data: revision={} laterRequests={}",
+                revision,
+                etcd.commands().size());
+        return own.getEtcdPosition();
+    }
+
+    /** Keeps etcd's ids. The leader sends the data. */
+    private EtcdPosition join(StagedMember made, ManagedStatus inviter) throws IOException {
+        LOG.info("joining the imported cluster {}", Long.toHexString(own.getClusterId()));
+        createBackend(made);
+        dir.markers().setStagedIsNewHistory(false);
+        LogBootstrap.createEmpty(environment.wal(dir), made.wal(), etcd.identity());
+        return inviter.getEtcdPosition();
+    }
+
+    private void createBackend(StagedMember made) throws IOException {
+        try {
+            engines.open(made.storage()).close();
+        } catch (StorageException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    private long copy(StateMachineStorage engine) throws IOException, StorageException {
+        AtomicLong step = new AtomicLong();
+        try (SavedState state = StoppedEtcd.open(dir.root())) {
+            long revision = state.fill(engine, 0, left -> {
+                if (step.getAndSet(left >> PROGRESS_SHIFT) != left >> PROGRESS_SHIFT) {
+                    LOG.info("importing etcd's data: {} MiB left", left >> 20);
+                }
+            });
+            quota.check(VerifiedStorage.rowBytes(engine));
+            return revision;
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        lock.close();
+    }
+}

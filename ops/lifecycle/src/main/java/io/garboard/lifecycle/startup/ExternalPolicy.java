@@ -1,0 +1,98 @@
+package io.garboard.lifecycle.startup;
+
+import io.garboard.core.peer.Survey;
+import io.garboard.core.peer.wire.ManagedMember;
+import io.garboard.core.peer.wire.ManagedStatus;
+import io.garboard.lifecycle.selfmanaged.Action;
+import io.garboard.lifecycle.selfmanaged.Backups;
+import io.garboard.lifecycle.selfmanaged.ClusterGoal;
+import io.garboard.lifecycle.selfmanaged.Waiting;
+import io.garboard.lifecycle.selfmanaged.Waiting.Reason;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The part of {@link ClusterPolicy} for a member without usable data whose member list belongs to another tool. It cannot know who
+ * else may be empty, so it never restores until a cluster file names them all.
+ */
+record ExternalPolicy(ManagedStatus own, String finding, ClusterGoal goal, Peers outside) {
+
+    /** Null if the cluster file's list decides, as for any self-managed member. */
+    @Nullable
+    Step decide() {
+        List<ManagedStatus> listing = outside.survey().where(peer -> seatIn(peer) != null);
+        List<ManagedMember> seats =
+                listing.stream().map(this::seatIn).distinct().toList();
+        // The tool waits for the id that it has added.
+        if (seats.size() == 1
+                && seats.get(0).getUnstarted()
+                && !ClusterGoal.External.isReplacement(seats.get(0).getId())) {
+            return new Step.Join(listing.get(0), seats.get(0).getId());
+        } else if (goal.listsAll()) {
+            return null;
+        }
+        List<ManagedStatus> leaders = outside.survey().where(ManagedStatus::getLeader);
+        return leaders.isEmpty() ? withoutLeader() : join(leaders.get(0));
+    }
+
+    private @Nullable ManagedMember seatIn(ManagedStatus peer) {
+        return peer.getMembersList().stream()
+                .filter(member ->
+                        member.getPeerUrlsList().stream().sorted().toList().equals(Survey.ownUrls(own)))
+                .findFirst()
+                .orElse(null);
+    }
+
+    private Step join(ManagedStatus leader) {
+        ManagedMember seat = seatIn(leader);
+        if (seat != null && seat.getLearner() && !ClusterGoal.External.isReplacement(seat.getId())) {
+            return hold(new Waiting(Reason.UNUSABLE_DATA, "this learner has lost its data")
+                    .then(Action.REPLACE_MEMBER, Long.toHexString(seat.getId())));
+        } else if (seat == null && !outside.wasMember()) {
+            return hold(
+                    new Waiting(Reason.UNWANTED, "the cluster has no member at this peer URL").then(Action.ADD_MEMBER));
+        }
+        return new Step.Wait(ClusterPolicy.notAdded(leader), true);
+    }
+
+    private Step withoutLeader() {
+        Survey peers = outside.survey();
+        List<ManagedStatus> survivors = peers.where(Survey::hasUsableData);
+        if (!survivors.isEmpty()) {
+            return new Step.Wait(
+                    Waiting.noQuorum(
+                            Survey.names(survivors) + " have data, and none is a self-managed leader", own, peers),
+                    false);
+        } else if (own.getState() != ManagedStatus.State.EMPTY) {
+            return hold(new Waiting(
+                            Reason.UNUSABLE_DATA,
+                            "this member cannot use its data (" + finding + "), and reaches no member that has any "
+                                    + peers.errors())
+                    .unseen(peers, Action.LIST_AND_RESTORE, ""));
+        } else if (outside.wasMember()
+                || !goal.mayFound()
+                || goal.continueFrom() != null
+                || !peers.answers().isEmpty()
+                || !Objects.requireNonNull(goal.external()).peers().isEmpty()) {
+            return hold(new Waiting(
+                            Reason.NO_ANSWER,
+                            "this member belongs to a cluster, and no member with data answers " + peers.errors())
+                    .unseen(peers, Action.LIST_ALL, ""));
+        } else if (!outside.quiet()) {
+            return hold(new Waiting(Reason.FORMING, "listening for running members"));
+        }
+        Backups.Listing backups = outside.backups().get();
+        return switch (backups.histories()) {
+            case NONE -> new Step.Found();
+            case UNKNOWN -> new Step.Wait(ClusterPolicy.unreadable(backups), false);
+            case ONE, SEVERAL, IN_USE ->
+                hold(new Waiting(Reason.NO_ANSWER, "the backup store has a cluster's files, and no member calls")
+                        .unseen(peers, Action.LIST_ALL, ""));
+        };
+    }
+
+    private static Step hold(Waiting waiting) {
+        return new Step.Wait(waiting, false);
+    }
+}

@@ -1,0 +1,144 @@
+package io.garboard.lifecycle.startup;
+
+import io.garboard.core.peer.Survey;
+import io.garboard.core.peer.wire.ManagedMember;
+import io.garboard.core.peer.wire.ManagedStatus;
+import io.garboard.core.peer.wire.ManagedStatus.State;
+import io.garboard.lifecycle.selfmanaged.Action;
+import io.garboard.lifecycle.selfmanaged.Waiting;
+import io.garboard.lifecycle.selfmanaged.Waiting.Reason;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides what a member does with the data directory of an etcd member: import it, join the member that has imported, or wait. A pure
+ * function of its components.
+ *
+ * <p>The imported cluster has etcd's members, so it needs a majority of them. Each joins only if its own log is no more up to date
+ * than the imported one, and cannot run etcd afterwards. That is Raft's election rule: the import has every entry that etcd has
+ * committed, however stale the answers were and whoever went back to etcd meanwhile.
+ *
+ * @param own of state ETCD, with etcd's members
+ */
+public record ImportPolicy(ManagedStatus own, Survey peers) {
+
+    private static final Comparator<ManagedStatus> PROGRESS = Comparator.<ManagedStatus>comparingLong(
+                    status -> status.getEtcdPosition().getTerm())
+            .thenComparingLong(status -> status.getEtcdPosition().getIndex());
+
+    /** The peer URLs to ask. */
+    public static List<List<String>> targets(ManagedStatus own) {
+        return others(own).map(ImportPolicy::urls).toList();
+    }
+
+    public Step decide() {
+        for (ManagedMember other : others(own).toList()) {
+            ManagedStatus peer = answer(other);
+            // One that has just joined knows no members yet.
+            if (peer != null
+                    && peer.getState() == State.RUNNING
+                    && peer.hasEtcdPosition()
+                    && peer.getMembersCount() > 0) {
+                return join(other, peer);
+            }
+        }
+        List<String> missing = new ArrayList<>();
+        ManagedMember importer = null;
+        ManagedStatus best = own;
+        for (ManagedMember voter : own.getMembersList()) {
+            ManagedStatus peer = voter.getId() == own.getMemberId() ? own : answer(voter);
+            if (voter.getLearner()) {
+                continue;
+            }
+            if (peer == null || peer.getState() != State.ETCD) {
+                missing.add(name(voter) + " (" + why(voter) + ")");
+            } else if (importer == null || isAhead(peer, best)) {
+                importer = voter;
+                best = peer;
+            }
+        }
+        if (importer == null || !missing.isEmpty()) {
+            return hold(new Waiting(
+                            Reason.NO_ANSWER,
+                            "etcd's data is imported when every voter runs Garboard, and waits for "
+                                    + String.join(", ", missing))
+                    .then(Action.CHANGE_IMAGES));
+        }
+        return importer.getId() == own.getMemberId()
+                ? new Step.Import()
+                : hold(new Waiting(
+                        Reason.FORMING,
+                        name(importer) + " has the most of etcd's log, and imports it. See its log if this lasts"));
+    }
+
+    private Step join(ManagedMember member, ManagedStatus inviter) {
+        String id = Long.toHexString(own.getMemberId());
+
+        if (PROGRESS.compare(own, inviter) > 0) {
+            return hold(new Waiting(
+                            Reason.SEVERAL_CLUSTERS,
+                            "etcd went on here after " + name(member)
+                                    + " had imported it, so that import may lack writes")
+                    .then(Action.UNDO_IMPORT, name(member))
+                    .then(Action.REPLACE_MEMBER, id));
+        }
+        ManagedMember seat = inviter.getMembersList().stream()
+                .filter(each -> each.getId() == own.getMemberId())
+                .findFirst()
+                .orElse(null);
+        if (seat == null) {
+            return hold(new Waiting(
+                            Reason.UNWANTED,
+                            name(member)
+                                    + " runs the imported cluster, which does not list this member. Its data directory must be empty to join")
+                    .then(Action.ADD_MEMBER));
+        }
+        return seat.getUnstarted()
+                ? new Step.Join(inviter, own.getMemberId())
+                : hold(new Waiting(
+                                Reason.UNUSABLE_DATA,
+                                "this member has run in the imported cluster, and has etcd's old files again")
+                        .then(Action.PUT_BACK)
+                        .then(Action.REPLACE_MEMBER, id));
+    }
+
+    /** Ties go to the lowest id. */
+    private static boolean isAhead(ManagedStatus one, ManagedStatus other) {
+        int order = PROGRESS.compare(one, other);
+        return order != 0 ? order > 0 : Long.compareUnsigned(one.getMemberId(), other.getMemberId()) < 0;
+    }
+
+    /** Null unless that very member has answered. */
+    private @Nullable ManagedStatus answer(ManagedMember member) {
+        ManagedStatus status = peers.answers().get(urls(member));
+        return status != null && status.getClusterId() == own.getClusterId() && status.getMemberId() == member.getId()
+                ? status
+                : null;
+    }
+
+    private String why(ManagedMember member) {
+        if (!peers.answers().containsKey(urls(member))) {
+            return "it runs etcd, or is down: " + peers.errors().getOrDefault(urls(member), "not asked yet");
+        }
+        return answer(member) == null ? "it has another member's data, or none" : "it no longer has etcd's data";
+    }
+
+    private static Stream<ManagedMember> others(ManagedStatus own) {
+        return own.getMembersList().stream().filter(member -> member.getId() != own.getMemberId());
+    }
+
+    private static List<String> urls(ManagedMember member) {
+        return member.getPeerUrlsList().stream().sorted().toList();
+    }
+
+    private static String name(ManagedMember member) {
+        return member.getName().isEmpty() ? String.join(",", member.getPeerUrlsList()) : member.getName();
+    }
+
+    private static Step hold(Waiting waiting) {
+        return new Step.Wait(waiting, false);
+    }
+}

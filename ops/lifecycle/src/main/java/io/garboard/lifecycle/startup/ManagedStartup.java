@@ -1,0 +1,407 @@
+package io.garboard.lifecycle.startup;
+
+import io.garboard.core.cluster.ClusterMember;
+import io.garboard.core.datadir.DataDir;
+import io.garboard.core.datadir.Markers;
+import io.garboard.core.datadir.Swap;
+import io.garboard.core.member.MembershipControl;
+import io.garboard.core.membership.ClusterIdentity;
+import io.garboard.core.peer.Survey;
+import io.garboard.core.peer.wire.ManagedMember;
+import io.garboard.core.peer.wire.ManagedStatus;
+import io.garboard.core.peer.wire.StoredBackups;
+import io.garboard.core.wal.WalIdentity;
+import io.garboard.lifecycle.selfmanaged.Backups;
+import io.garboard.lifecycle.selfmanaged.ClusterGoal;
+import io.garboard.lifecycle.selfmanaged.KnownMembers;
+import io.garboard.lifecycle.selfmanaged.Reconciler;
+import io.garboard.lifecycle.selfmanaged.RestorePreparation;
+import io.garboard.lifecycle.selfmanaged.SettingsWatch;
+import io.garboard.lifecycle.selfmanaged.Waiting;
+import io.garboard.lifecycle.selfmanaged.Waiting.Reason;
+import io.garboard.lifecycle.selfmanaged.WaitingLog;
+import java.io.IOException;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Carries out the steps of a self-managed member. If the member does not start with a plan, and {@link Startup#recovers}, the caller
+ * asks for the next one. Otherwise it reports {@link #started}.
+ */
+public final class ManagedStartup implements Waiter<Startup.Plan> {
+
+    private static final Logger LOG = LoggerFactory.getLogger(ManagedStartup.class);
+
+    /** A running member redials its peers every second. */
+    public static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+    private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    private final Startup startup;
+    private final DataDir dir;
+    private final Supplier<ClusterGoal> goals;
+    private final Backups backups;
+    private final RandomGenerator random;
+    private final LongSupplier nanoClock;
+    private final WaitingLog log;
+    private final RestorePreparation preparation;
+
+    /** Never used by another process, so a member that lost its disk cannot come back under an id that has voted. */
+    private long candidateId;
+
+    private final Callers callers;
+    private final KnownMembers known;
+
+    /** To be recorded once the member runs. */
+    private final Set<String> decisions = new TreeSet<>();
+
+    private ClusterGoal configured;
+    /** The same, with the list that a decision needs. */
+    private ClusterGoal goal;
+
+    private StoredBackups stored = StoredBackups.getDefaultInstance();
+    private long retryNanos;
+    private boolean planned;
+    private String restoreFailure = "";
+    private long restoreRetryNanos;
+    private volatile long contactNanos;
+    private volatile ManagedStatus status;
+
+    /** After {@link Startup#prepare}. */
+    public ManagedStartup(Startup startup, Supplier<ClusterGoal> goals, Backups backups, StartEnvironment environment)
+            throws IOException {
+        this.startup = startup;
+        this.dir = startup.dir();
+        this.goals = goals;
+        this.backups = backups;
+        this.random = environment.random();
+        this.nanoClock = environment.nanoClock();
+        this.log = new WaitingLog(nanoClock);
+        this.callers = new Callers(dir.markers());
+        this.configured = goals.get();
+        this.goal = configured;
+        this.candidateId = newCandidateId();
+        this.contactNanos = nanoClock.getAsLong();
+        this.retryNanos = contactNanos + RETRY_NANOS;
+        startup.follow(goal);
+        this.status = own(startup.policy());
+        this.known = new KnownMembers(status.getName(), dir);
+        this.preparation = new RestorePreparation(status.getName(), dir, backups, nanoClock);
+    }
+
+    @Override
+    public ManagedStatus status() {
+        return status;
+    }
+
+    @Override
+    public @Nullable Waiting waiting() {
+        return log.current();
+    }
+
+    @Override
+    public void contacted(List<String> peerUrls) {
+        contactNanos = nanoClock.getAsLong();
+        callers.called(peerUrls, contactNanos);
+    }
+
+    @Override
+    public List<List<String>> targets() {
+        configured = goals.get();
+        ClusterGoal.External external = configured.external();
+        // A list that omits them must not hide them.
+        boolean asksKnown = external != null || configured.hasPendingRestore(status.getDecisionsList());
+        // In a rolling restart, this member's list may name nobody of the cluster that adds it.
+        return Stream.of(
+                        configured.except(status.getName()).stream().<List<String>>map(ManagedMember::getPeerUrlsList),
+                        asksKnown ? known.others().stream() : Stream.<List<String>>empty(),
+                        callers.since(nanoClock.getAsLong() - 2 * QUIET_NANOS),
+                        external == null
+                                ? Stream.<List<String>>empty()
+                                : external.peers().stream().<List<String>>map(ManagedMember::getPeerUrlsList))
+                .flatMap(urls -> urls)
+                .distinct()
+                .toList();
+    }
+
+    @Override
+    public List<String> joinRequest() {
+        return goal.external() != null && status.getCandidateId() != 0 ? Survey.ownUrls(status) : List.of();
+    }
+
+    private long newCandidateId() {
+        return goal.external() == null ? random.nextLong() | 1 : ClusterGoal.External.replacementId(random.nextLong());
+    }
+
+    @Override
+    public Startup.@Nullable Plan next(@Nullable Survey survey) throws IOException {
+        decisions.clear();
+        if (planned) {
+            planned = false;
+            retryNanos = nanoClock.getAsLong() + RETRY_NANOS;
+            LOG.error("cannot start on this data: {}", startup.policy().findingText());
+        }
+        // The cause may have been a peer that was down. With a leader, the data is being replaced instead.
+        if (survey != null
+                && nanoClock.getAsLong() - retryNanos >= 0
+                && survey.where(ManagedStatus::getLeader).isEmpty()) {
+            startup.setFinding(null);
+        }
+        if (survey != null
+                && !survey.where(peer -> peer.getRemovedCandidatesList().contains(candidateId))
+                        .isEmpty()) {
+            candidateId = newCandidateId();
+        }
+        try {
+            Startup.Plan plan = step(survey);
+            planned = plan != null;
+            return plan;
+        } catch (IOException e) {
+            log.set(new Waiting(
+                    Reason.DISK, "the data directory cannot be used, and is tried again: " + e.getMessage()));
+            status = status.toBuilder().clearCandidateId().build();
+            return null;
+        }
+    }
+
+    private Startup.@Nullable Plan step(@Nullable Survey survey) throws IOException {
+        follow(survey);
+        Waiting obstacle = null;
+        while (true) {
+            Peers peers = survey == null
+                    ? null
+                    : new Peers(
+                            survey,
+                            candidateId,
+                            isQuiet(),
+                            callers.areRecorded(),
+                            this::listBackups,
+                            preparation.isPrepared(),
+                            obstacle);
+            StartPolicy policy = startup.policy();
+            ManagedStatus own = own(policy);
+            Step step = policy.decide(peers);
+            if (step instanceof Step.AskPeers) {
+                status = own;
+                return null;
+            } else if (step instanceof Step.Wait wait) {
+                if (goal.external() != null && survey != null) {
+                    recordCallers(policy, wait, survey);
+                }
+                await(own, wait.waiting(), wait.joinable());
+                if (wait.waiting().reason() == Reason.FORMING
+                        && !goal.founder().getName().equals(own.getName())) {
+                    // The founder waits for it.
+                    var unused = listBackups();
+                    await(own, wait.waiting(), wait.joinable());
+                }
+                return null;
+            } else if (step instanceof Step.Start start) {
+                ClusterGoal.ContinueFrom setting = goal.continueFrom();
+                if (start.forceNewCluster() && setting != null) {
+                    decisions.addAll(List.of(setting.decision(), setting.values()));
+                }
+                return startup.plan(start, policy);
+            } else if (step instanceof Step.Join join) {
+                return join(policy, join, Objects.requireNonNull(survey));
+            } else if (step instanceof Step.PrepareRestore) {
+                obstacle = prepare(policy, Objects.requireNonNull(survey));
+                if (obstacle == null) {
+                    // That can take minutes, so the survey is stale.
+                    return null;
+                }
+            } else if (step instanceof Step.Restore restore) {
+                return restore(policy, restore.setting());
+            } else if (step instanceof Step.Found) {
+                LOG.info("bootstrapping a new cluster: every member is empty, and there is no backup");
+                setAside(policy);
+                if (goal.members().size() == 1) {
+                    dir.markers().wal().setBootstrappedAlone(true);
+                }
+                return new Startup.Plan(
+                        policy.backend(true),
+                        startup.rules().forFirstStart(List.of(founder(own)), List.of()),
+                        founding());
+            } else if (step instanceof Step.NoteDecision note) {
+                dir.markers().addDecision(note.decision());
+            } else if (step instanceof Step.Reject reject) {
+                SettingsWatch.reject(dir, reject.setting(), reject.reason());
+            } else if (step instanceof Step.Obsolete) {
+                dir.markers().set(Markers.Flag.OBSOLETE, true);
+            } else {
+                startup.run(step, policy);
+                retryNanos = nanoClock.getAsLong() + RETRY_NANOS;
+            }
+        }
+    }
+
+    private void follow(@Nullable Survey survey) throws IOException {
+        List<String> decided = dir.markers().decisions();
+        if (survey != null
+                && !configured.listsAll()
+                && configured.hasPendingRestore(decided)
+                && !Survey.hasUsableData(status)) {
+            known.adopt(status, survey);
+        }
+        goal = known.complete(configured, decided, false);
+        startup.follow(goal);
+        preparation.follow(goal.restore(), goal);
+    }
+
+    private ManagedStatus own(StartPolicy policy) {
+        return policy.status(goal).toBuilder().setBackups(stored).build();
+    }
+
+    private Backups.Listing listBackups() {
+        Backups.Listing listing = backups.list(goal.restore());
+        boolean listed = listing.histories() != Backups.Histories.UNKNOWN;
+        stored = StoredBackups.newBuilder()
+                .setListed(listed)
+                .setRevision(listing.revision())
+                .setError(listed ? "" : listing.detail())
+                .build();
+        return listing;
+    }
+
+    private void recordCallers(StartPolicy policy, Step.Wait wait, Survey survey) throws IOException {
+        if (wait.joinable()) {
+            // The leader may remove the old id before its own call gets through.
+            survey.answers().keySet().forEach(urls -> callers.called(urls, nanoClock.getAsLong()));
+        }
+        // A follower that lags may still call a member that was removed.
+        if (wait.joinable() || !policy.state().obsolete()) {
+            callers.record();
+        }
+    }
+
+    private @Nullable Waiting prepare(StartPolicy policy, Survey survey) throws IOException {
+        ManagedStatus own = policy.status(goal);
+        if (log.current() == null) {
+            await(own, new Waiting(Reason.FORMING, "preparing the restore"), false);
+        }
+        boolean couldServe = Survey.hasUsableData(own)
+                || !survey.where(Survey::hasUsableData).isEmpty();
+        return preparation.prepare(goal, survey, policy.backend(true), couldServe);
+    }
+
+    private boolean isQuiet() {
+        return nanoClock.getAsLong() - contactNanos >= QUIET_NANOS;
+    }
+
+    private void await(ManagedStatus own, Waiting waiting, boolean joinable) {
+        log.set(waiting);
+        status = own.toBuilder()
+                .mergeFrom(preparation.announced())
+                .setBackups(stored)
+                .setWaiting(waiting.text())
+                .setCandidateId(joinable ? candidateId : 0)
+                .build();
+    }
+
+    private Startup.Plan join(StartPolicy policy, Step.Join join, Survey survey) throws IOException {
+        ManagedStatus inviter = join.inviter();
+        if (policy.unusable() != null) {
+            LOG.warn("setting this member's data aside: {}", policy.unusable());
+        }
+        LOG.info("joining cluster {} as a learner", Long.toHexString(inviter.getClusterId()));
+        decisions.addAll(inviter.getDecisionsList());
+        ClusterGoal.Restore restore = goal.restore();
+        // Otherwise it would count as carried out.
+        if (restore != null
+                && !survey.where(peer -> peer.getDecisionsList().contains(restore.rejection()))
+                        .isEmpty()) {
+            decisions.add(restore.rejection());
+        }
+        setAside(policy);
+        if (join.memberId() != candidateId) {
+            // A restart would take the same id, so it must keep what this run acknowledges.
+            keepNewData();
+        }
+        List<ClusterMember> members = inviter.getMembersList().stream()
+                .map(member -> new ClusterMember(member.getId(), "", member.getPeerUrlsList(), List.of(), false))
+                .toList();
+        return new Startup.Plan(
+                policy.backend(true),
+                startup.rules().forFirstStart(List.of(), members),
+                new WalIdentity(inviter.getClusterId(), join.memberId()));
+    }
+
+    private Startup.@Nullable Plan restore(StartPolicy policy, ClusterGoal.@Nullable Restore setting)
+            throws IOException {
+        ManagedStatus own = policy.status(goal);
+        if (restoreFailure.isEmpty() || nanoClock.getAsLong() - restoreRetryNanos >= 0) {
+            if (restoreFailure.isEmpty()) {
+                await(own, new Waiting(Reason.FORMING, "restoring from the backup store"), false);
+            }
+            // A rollback of the configuration can bring an earlier setting back.
+            backups.list(goal.restore()).restoreIds().stream()
+                    .filter(id -> !id.isEmpty())
+                    .forEach(id -> decisions.add(ClusterGoal.Restore.decision(id)));
+            if (setting != null) {
+                decisions.add(setting.values());
+            }
+            try {
+                backups.restore(setting, policy.backend(true), founding(), founder(own), () -> {
+                    if (!isQuiet()) {
+                        throw new IOException("a running member called meanwhile");
+                    }
+                    setAside(policy);
+                });
+                return new Startup.Plan(policy.backend(true), startup.rules(), founding());
+            } catch (IOException e) {
+                restoreFailure = "the restore failed, and will be tried again: " + e.getMessage();
+                restoreRetryNanos = nanoClock.getAsLong() + RETRY_NANOS;
+            }
+        }
+        await(own, new Waiting(Reason.RESTORE, restoreFailure), setting == null);
+        return null;
+    }
+
+    /** New data has every present setting behind it. */
+    private void setAside(StartPolicy policy) throws IOException {
+        decisions.addAll(policy.state().decisions());
+        decisions.addAll(goal.pending(decisions));
+        new Swap(dir).setAside();
+        startup.setFinding(null);
+    }
+
+    private ClusterMember founder(ManagedStatus own) {
+        return new ClusterMember(candidateId, "", Survey.ownUrls(own), List.of(), false);
+    }
+
+    /** With a cluster id that no earlier founding had. */
+    private WalIdentity founding() {
+        return new WalIdentity(ClusterIdentity.clusterId(List.of(candidateId)), candidateId);
+    }
+
+    /**
+     * The member runs, and is about to tell the others so.
+     *
+     * @param restart ends the process so that its supervisor starts it again
+     */
+    public Reconciler started(MembershipControl member, Consumer<String> restart) throws IOException {
+        keepNewData();
+        callers.clear();
+        preparation.cancel();
+        return new Reconciler(
+                status.getName(), startup.policy().backend(true), goals, dir, backups, member, nanoClock, restart);
+    }
+
+    private void keepNewData() throws IOException {
+        for (String decision : decisions) {
+            dir.markers().addDecision(decision);
+        }
+        new Swap(dir).started();
+    }
+}

@@ -1,0 +1,94 @@
+package io.garboard.lifecycle.startup;
+
+import io.garboard.core.datadir.DataDir;
+import io.garboard.core.datadir.Engines;
+import io.garboard.core.datadir.Markers;
+import io.garboard.core.datadir.Name;
+import io.garboard.core.datadir.Swap;
+import io.garboard.core.member.bootstrap.LogBootstrap;
+import io.garboard.core.member.bootstrap.WalBinding;
+import io.garboard.spi.storage.StateMachineStorage;
+import io.garboard.spi.storage.StorageException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.random.RandomGenerator;
+
+/** A member that a restore or an import builds beside its place. Unless {@link Swap} has committed it, closing deletes it. */
+public record StagedMember(DataDir dir) implements AutoCloseable {
+
+    /** Fails if there is anything in the member's place. */
+    public static StagedMember create(DataDir dir) throws IOException {
+        requireEmpty(dir);
+        return beside(dir);
+    }
+
+    public static void requireEmpty(DataDir dir) throws IOException {
+        if (dir.has(Name.MEMBER) || dir.has(Name.IMPORTING)) {
+            throw new IOException("data-dir \"" + dir.root()
+                    + "\" not empty or could not be read: nothing was changed. To restore there, move it aside");
+        }
+        if (dir.isUsed(Name.WAL)) {
+            throw new IOException("wal-dir \"" + dir.wal() + "\" not empty or could not be read: move it aside");
+        }
+    }
+
+    /** The same beside etcd's member. */
+    public static StagedMember beside(DataDir dir) throws IOException {
+        StagedMember staged = new StagedMember(dir);
+        Path made = dir.path(Name.UNFINISHED);
+        // The directory itself stays, so that no crash makes an interrupted restore look like an empty volume.
+        for (String leftover : dir.disk().list(made)) {
+            new Swap(dir).discard(made.resolve(leftover));
+        }
+        for (Name part : List.of(Name.WAL, Name.STORAGE, Name.SNAP)) {
+            dir.disk().createDirectories(dir.staged(part));
+        }
+        dir.disk().forceDirectory(dir.root());
+        dir.markers().setStagedIsNewHistory(true);
+        return staged;
+    }
+
+    public Path storage() {
+        return dir.staged(Name.STORAGE);
+    }
+
+    public Path wal() {
+        return dir.staged(Name.WAL);
+    }
+
+    /** Puts rows into an engine. */
+    public interface Filling {
+
+        /**
+         * Returns the last revision.
+         *
+         * @param work an empty directory, which is deleted afterwards
+         */
+        long run(StateMachineStorage engine, Path work) throws IOException, StorageException;
+    }
+
+    /**
+     * Creates the backend, and returns its last revision.
+     *
+     * @param salt see {@link LogBootstrap#begin(StateMachineStorage, long)}
+     */
+    public long fill(Engines engines, long salt, RandomGenerator random, Filling filling) throws IOException {
+        Path work = dir.path(Name.UNFINISHED).resolve("work");
+        dir.disk().createDirectories(work);
+        try (StateMachineStorage engine = engines.open(storage())) {
+            long revision = filling.run(engine, work);
+            WalBinding.create(engine, new Markers.Wal(dir.disk(), wal()), random);
+            LogBootstrap.begin(engine, salt);
+            new Swap(dir).discard(work);
+            return revision;
+        } catch (StorageException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        new Swap(dir).discard(dir.path(Name.UNFINISHED));
+    }
+}

@@ -1,0 +1,259 @@
+package io.garboard.lifecycle.startup;
+
+import io.garboard.core.datadir.DataDir;
+import io.garboard.core.datadir.Exclusion;
+import io.garboard.core.datadir.KeptCopy;
+import io.garboard.core.datadir.Name;
+import io.garboard.core.datadir.Swap;
+import io.garboard.core.peer.Survey;
+import io.garboard.core.peer.wire.ManagedStatus;
+import io.garboard.core.wal.WalIdentity;
+import io.garboard.lifecycle.selfmanaged.Action;
+import io.garboard.lifecycle.selfmanaged.ClusterGoal;
+import io.garboard.lifecycle.selfmanaged.Waiting;
+import io.garboard.lifecycle.selfmanaged.Waiting.Reason;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides the next step of every start. A pure function of its components.
+ *
+ * @param finding null unless this process has tried the data, and failed
+ */
+public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags flags) {
+
+    /** The next step once {@link #prepare} has none. {@code peers} is null if they have not been asked. */
+    public Step decide(@Nullable Peers peers) {
+        ClusterGoal goal = flags.goal();
+
+        Step step = finishing();
+        if (step != null) {
+            return step;
+        } else if (goal == null) {
+            return unusable() != null ? refuseUnusable() : start(flags.forceNewCluster());
+        }
+        ManagedStatus own = status(goal);
+        boolean stopped = own.getState() == ManagedStatus.State.STOPPED;
+        boolean claimed = stopped && state.exclusion() == Exclusion.CLAIMED;
+        if (stopped && !claimed && !goal.hasPendingSetting(state.decisions())) {
+            return start(false);
+        } else if (peers == null) {
+            return new Step.AskPeers();
+        } else if (claimed && !goal.hasPendingRestore(state.decisions())) {
+            return chooseCluster(goal, peers.survey());
+        }
+        boolean mayRun = state.exclusion() == null && !isCorrupt() && !found(Finding.Kind.INCOMPLETE_ENGINE);
+        step = new ClusterPolicy(own, String.valueOf(unusable()), mayRun, state.replaceable(), goal, peers).decide();
+        return step instanceof Step.Start start ? start(start.forceNewCluster()) : step;
+    }
+
+    /** Another cluster has claimed this member. {@code continue-from} names a member of the one to keep. */
+    private Step chooseCluster(ClusterGoal goal, Survey peers) {
+        ClusterGoal.ContinueFrom setting = goal.continueFrom();
+        String chosen = setting == null || state.decisions().contains(setting.decision()) ? "" : setting.member();
+        List<ManagedStatus> leaders = peers.where(ManagedStatus::getLeader);
+        if (chosen.equals(flags.name())) {
+            // It is its cluster's only member, so no caller can be one that it leaves behind.
+            return start(true);
+        } else if (!chosen.isEmpty()
+                && leaders.stream()
+                        .flatMap(leader -> leader.getMembersList().stream())
+                        .anyMatch(member -> member.getName().equals(chosen))) {
+            return new Step.Obsolete();
+        }
+        Waiting claimed = new Waiting(
+                        Reason.SEVERAL_CLUSTERS,
+                        "this member bootstrapped a cluster of its own, but another cluster has its peer URL")
+                .then(Action.KEEP_OWN, flags.name());
+        if (goal.external() == null) {
+            return stop(claimed.then(Action.REJOIN_EMPTY));
+        }
+        return stop(
+                leaders.isEmpty()
+                        ? claimed.then(Action.START_OTHER)
+                        : claimed.then(Action.REJOIN_BY_SETTING, leaders.get(0).getName()));
+    }
+
+    /** The steps that come before the member's listeners are opened; null if none is left. */
+    public @Nullable Step prepare() {
+        Step step = finishing();
+        boolean converts = flags.backendNamed()
+                && state.engine() == DirState.Engine.PRESENT
+                && finding == null
+                && flags.installed().contains(state.backend())
+                && !state.backend().equals(flags.backend())
+                && !(state.obsolete() && flags.goal() != null);
+        return step == null && converts ? new Step.Convert(state.backend(), flags.backend()) : step;
+    }
+
+    private @Nullable Step finishing() {
+        DataDir dir = state.dir();
+        Path member = dir.path(Name.MEMBER);
+        Swap.Interrupted interrupted = state.interrupted();
+        if (state.content() == DirState.Content.OVERWRITTEN_IMPORT) {
+            return refuse("another server was started during an interrupted import. The original data is in "
+                    + dir.path(Name.IMPORTING) + ": move " + member + " away, and restart");
+        } else if (state.content() == DirState.Content.BOTH) {
+            return refuse(
+                    member + " holds both etcd's and Garboard's data, as after copying one over the other: move it"
+                            + " away, and put back a copy of only one");
+        } else if (flags.goal() == null && state.incomplete() && interrupted != Swap.Interrupted.PUT_BACK) {
+            return refuse("a self-managed member was replacing the data in " + dir.root()
+                    + ": start it with --self-managed again, or move that directory aside");
+        } else if (interrupted != null) {
+            return new Step.Finish(interrupted);
+        }
+        return switch (state.content()) {
+            case ETCD -> new Step.Import();
+            case WAL_ONLY ->
+                refuse(member
+                        + " has a WAL, but neither etcd's snap/db nor Garboard's storage: put back what is missing");
+            case UNFINISHED_RESTORE ->
+                refuse("a restore into " + dir.root()
+                        + " is running or was interrupted: let it finish, or run it again."
+                        + " To start with no data instead, delete " + dir.path(Name.UNFINISHED));
+            // An import that was undone halfway must not look like a new cluster.
+            case NOTHING ->
+                state.etcdCopies().isEmpty() || flags.joinsExisting()
+                        ? null
+                        : refuse(
+                                dir.root() + " has etcd's files from before an import, but no member: restore a backup,"
+                                        + " or rename "
+                                        + state.etcdCopies()
+                                                .get(state.etcdCopies().size() - 1)
+                                        + " to member and lose all writes since the import. To start empty, move those files away");
+            default -> null;
+        };
+    }
+
+    /** The cluster allows a start on this data: repairs it first. */
+    private Step start(boolean force) {
+        Exclusion exclusion = state.exclusion();
+        if (exclusion != null && !force && flags.goal() == null) {
+            return new Step.Refuse(exclusionText(exclusion), true);
+        } else if (exclusion == Exclusion.DIVERGED && !force) {
+            return stop(new Waiting(Reason.UNUSABLE_DATA, "this member has committed entries that its cluster lacks")
+                    .then(Action.KEEP_OWN, flags.name())
+                    .then(Action.REJOIN_EMPTY));
+        } else if (exclusion == Exclusion.CLAIMED && !force) {
+            return stop(new Waiting(
+                            Reason.UNUSABLE_DATA,
+                            "another cluster has this member's peer URL, so it carries out no restore")
+                    .then(Action.CORRECT_SETTING));
+        } else if (isCorrupt()) {
+            boolean hasSource = !force || (state.walFromStart() && !state.rebuilding());
+            return state.replaceable() && hasSource ? new Step.Quarantine() : new Step.Salvage(flags.dropDamagedRows());
+        } else if (force && found(Finding.Kind.INCOMPLETE_ENGINE)) {
+            KeptCopy copy = state.copies().stream()
+                    .filter(each -> each.temporary() && each.hasEngine() && each.hasWal())
+                    .findFirst()
+                    .orElse(null);
+            if (copy != null && flags.dropDamagedRows()) {
+                return new Step.PutBack(copy);
+            }
+            return stop(new Waiting(
+                    Reason.UNUSABLE_DATA,
+                    findingText()
+                            + (copy == null
+                                    ? ""
+                                    : "; or add --drop-damaged-rows to continue with the corrupt backend in "
+                                            + copy.dir().root())));
+        }
+        return new Step.Start(force);
+    }
+
+    /** Why the member cannot run on its data, with or without a repair; null if nothing says so. */
+    @Nullable
+    String unusable() {
+        DataDir dir = state.dir();
+        ClusterGoal goal = flags.goal();
+        if (state.exclusion() == Exclusion.LOST_DATA) {
+            return exclusionText(Exclusion.LOST_DATA);
+        } else if (state.exclusion() == Exclusion.CLAIMED
+                && state.unused()
+                && goal != null
+                && goal.external() != null) {
+            return "it bootstrapped an empty cluster, but a running cluster has its peer URL";
+        } else if (flags.goal() != null && state.hasWal() && state.obsolete()) {
+            return "it was removed from its cluster, or replaced by a restore";
+        } else if (found(Finding.Kind.UNUSABLE)) {
+            return findingText();
+        } else if (state.hasWal() && state.identity() == null && state.content() == DirState.Content.GARBOARD) {
+            return "WAL is corrupt: no segment in " + dir.wal()
+                    + " has a readable header. Check the disk, and remove this"
+                    + " member and add it again with an empty data directory, or restore a backup";
+        } else if (state.engine() != DirState.Engine.ABSENT
+                && !state.backend().isEmpty()
+                && !flags.installed().contains(state.backend())) {
+            return dir.path(Name.ENGINE) + " is corrupt, or names a backend that is not installed: '" + state.backend()
+                    + "'. If this member has used that backend, add its plug-in to --plugin-dir. Otherwise write the right one of "
+                    + new TreeSet<>(flags.installed()) + " into the file";
+        } else if (flags.goal() != null && !state.hasWal() && state.engine() != DirState.Engine.ABSENT) {
+            return "there is no WAL in " + dir.wal();
+        } else if (flags.goal() != null && !state.hasWal() && !state.copies().isEmpty()) {
+            // It may be the last copy, so the member does not count as empty.
+            return "a replacement did not finish; the earlier data is in "
+                    + state.copies().get(state.copies().size() - 1).dir().root();
+        }
+        return null;
+    }
+
+    private Step refuseUnusable() {
+        return new Step.Refuse(String.valueOf(unusable()), state.exclusion() == Exclusion.LOST_DATA);
+    }
+
+    /** What a self-managed member that does not run tells the others. */
+    ManagedStatus status(ClusterGoal goal) {
+
+        ManagedStatus.Builder own = ManagedStatus.newBuilder()
+                .setName(flags.name())
+                .setState(
+                        unusable() != null
+                                ? ManagedStatus.State.UNUSABLE
+                                : state.hasWal() ? ManagedStatus.State.STOPPED : ManagedStatus.State.EMPTY)
+                .addAllWanted(goal.members())
+                .addAllDecisions(state.decisions());
+        WalIdentity identity = state.identity();
+        if (identity != null) {
+            own.setClusterId(identity.clusterId()).setMemberId(identity.memberId());
+        }
+        return own.build();
+    }
+
+    /** The backend to start with; {@code replacing} if the engine is about to be set aside. */
+    public String backend(boolean replacing) {
+        boolean isNew = replacing || state.engine() == DirState.Engine.ABSENT;
+        return flags.installed().contains(state.backend()) && !(isNew && flags.backendNamed())
+                ? state.backend()
+                : flags.backend();
+    }
+
+    private boolean isCorrupt() {
+        return state.engine() == DirState.Engine.CORRUPT || found(Finding.Kind.CORRUPT_ENGINE);
+    }
+
+    private boolean found(Finding.Kind kind) {
+        return finding != null && finding.kind() == kind;
+    }
+
+    String findingText() {
+        return finding == null ? "an earlier run found corruption in it" : finding.text();
+    }
+
+    private String exclusionText(Exclusion exclusion) {
+        return exclusion.describe(
+                state.dir().wal(), Objects.requireNonNull(state.identity()).memberId());
+    }
+
+    /** A self-managed member stays up, so that it can tell the others and its probes. */
+    private Step stop(Waiting waiting) {
+        return flags.goal() == null ? refuse(waiting.text()) : new Step.Wait(waiting, false);
+    }
+
+    private static Step refuse(String reason) {
+        return new Step.Refuse(reason, false);
+    }
+}

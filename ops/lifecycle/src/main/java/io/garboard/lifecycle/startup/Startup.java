@@ -1,0 +1,195 @@
+package io.garboard.lifecycle.startup;
+
+import io.garboard.core.datadir.DataDir;
+import io.garboard.core.datadir.Engines;
+import io.garboard.core.datadir.Exclusion;
+import io.garboard.core.datadir.Swap;
+import io.garboard.core.member.bootstrap.MemberStorage;
+import io.garboard.core.member.state.ClusterSettings;
+import io.garboard.core.wal.WalIdentity;
+import io.garboard.lifecycle.selfmanaged.ClusterGoal;
+import io.garboard.spi.storage.StorageException;
+import java.io.IOException;
+import java.util.HashSet;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Carries out the {@link StartPolicy}. The caller runs {@link #prepare} once, then starts the member with each plan that {@link
+ * #next} returns, until that works. Confined to one thread.
+ */
+public final class Startup {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Startup.class);
+
+    /** What a start needs from its process. */
+    public interface Host {
+
+        Engines engines(String backend);
+
+        /** Creates the directories, and locks them for this process. */
+        default void lock() throws IOException {}
+
+        /** Ends with {@link Swap#commitImport}. */
+        default void importEtcd() throws IOException {
+            throw new IOException("the data directory was written by etcd: start garboard server on it to import it");
+        }
+
+        default void convert(DataDir dir, String from, String to) throws IOException, StorageException {
+            EngineConversion.run(dir, engines(from), engines(to));
+        }
+    }
+
+    /**
+     * How the member is to start.
+     *
+     * @param identity null if {@link Bootstrap} has to find it
+     */
+    public record Plan(
+            String backend,
+            ClusterSettings settings,
+            @Nullable WalIdentity identity) {}
+
+    private final DataDir dir;
+    private final Swap swap;
+    private final ClusterSettings rules;
+    private final Host host;
+
+    /** Each repair is tried once in a process, so that a failing disk causes no loop. */
+    private final Set<Class<?>> repairs = new HashSet<>();
+
+    private StartFlags flags;
+    private @Nullable Finding finding;
+    private boolean forced;
+
+    public Startup(DataDir dir, StartFlags flags, ClusterSettings rules, Host host) {
+        this.dir = dir;
+        this.swap = new Swap(dir);
+        this.flags = flags;
+        this.rules = rules;
+        this.host = host;
+    }
+
+    /** Locks the directory, and imports or converts its data. Returns the backend that the member is expected to use. */
+    public String prepare() throws IOException {
+        for (boolean locked = false; ; ) {
+            StartPolicy policy = policy();
+            Step step = policy.prepare();
+            // The lock file marks a directory as Garboard's, so etcd's must not get one.
+            boolean isEtcds = step instanceof Step.Import || new Step.Finish(Swap.Interrupted.IMPORT).equals(step);
+            if (!locked && !isEtcds && !(step instanceof Step.Refuse)) {
+                host.lock();
+                locked = true;
+            } else if (step == null) {
+                return policy.backend(false);
+            } else {
+                run(step, policy);
+            }
+        }
+    }
+
+    /** For a member that is not self-managed; {@link ManagedStartup} does the same for the others. */
+    public Plan next() throws IOException {
+        while (true) {
+            StartPolicy policy = policy();
+            Step step = policy.decide(null);
+            if (step instanceof Step.Start start) {
+                swap.cancelRestore();
+                return plan(start, policy);
+            }
+            run(step, policy);
+        }
+    }
+
+    public MemberStorage open(Plan plan) throws IOException, StorageException {
+        return MemberStorage.open(dir, host.engines(plan.backend()), flags.dropDamagedRows());
+    }
+
+    /** The member did not start. Returns whether its data is the cause, in which case the steps go on. */
+    public boolean recovers(Throwable failure) throws IOException {
+        DirState state = DirState.inspect(dir);
+        Finding found = Finding.of(failure, state, forced);
+        if (found == null || state.incomplete()) {
+            return false;
+        }
+        finding = found;
+        return true;
+    }
+
+    StartPolicy policy() throws IOException {
+        return new StartPolicy(DirState.inspect(dir), finding, flags);
+    }
+
+    Plan plan(Step.Start start, StartPolicy policy) {
+        WalIdentity identity = policy.state().identity();
+        forced = start.forceNewCluster() && identity != null;
+
+        return new Plan(policy.backend(false), forced ? rules.forcedNew() : rules, identity);
+    }
+
+    /** Runs a step that needs only this machine. */
+    void run(Step step, StartPolicy policy) throws IOException {
+        if (step instanceof Step.Refuse refuse) {
+            throw refuse.excluded()
+                    ? new Exclusion.ExcludedException(refuse.reason())
+                    : new IOException(refuse.reason(), finding == null ? null : finding.cause());
+        } else if (step instanceof Step.Finish finish) {
+            swap.finish(finish.operation());
+        } else if (step instanceof Step.Import) {
+            host.importEtcd();
+        } else if (repairs.contains(step.getClass())) {
+            finding =
+                    new Finding(Finding.Kind.UNUSABLE, policy.findingText(), finding == null ? null : finding.cause());
+        } else {
+            repair(step, policy);
+        }
+    }
+
+    private void repair(Step step, StartPolicy policy) throws IOException {
+        try {
+            if (step instanceof Step.Convert convert) {
+                host.convert(dir, convert.from(), convert.to());
+            } else if (step instanceof Step.Salvage salvage) {
+                DamagedRows.drop(
+                        policy.state(), host.engines(policy.backend(false)), salvage.drop(), policy.findingText());
+            } else if (step instanceof Step.PutBack back) {
+                LOG.warn(
+                        "no other member can supply the data: going back to the corrupt backend in {}",
+                        back.copy().dir().root());
+                swap.putBack(back.copy());
+            } else {
+                LOG.error(
+                        "the backend is corrupt, check the disk: {}. It is quarantined and will be rebuilt from the other members",
+                        policy.findingText());
+                swap.quarantine();
+            }
+            repairs.add(step.getClass());
+            finding = null;
+        } catch (IOException | StorageException e) {
+            Finding found = Finding.of(e, policy.state(), false);
+            if (found == null) {
+                throw e instanceof IOException io ? io : new IOException(e.getMessage(), e);
+            }
+            // A corrupt engine that cannot be converted may still be repaired.
+            finding = step instanceof Step.Convert ? found : found.unusable();
+        }
+    }
+
+    DataDir dir() {
+        return dir;
+    }
+
+    ClusterSettings rules() {
+        return rules;
+    }
+
+    void follow(ClusterGoal goal) {
+        flags = flags.with(goal);
+    }
+
+    void setFinding(@Nullable Finding found) {
+        finding = found;
+    }
+}

@@ -1,0 +1,45 @@
+package io.garboard.lifecycle.startup;
+
+import io.garboard.core.datadir.DataDir;
+import io.garboard.core.datadir.Engines;
+import io.garboard.core.datadir.Markers;
+import io.garboard.core.datadir.Name;
+import io.garboard.core.member.bootstrap.MemberStorage;
+import io.garboard.core.member.state.ClusterSettings;
+import io.garboard.lifecycle.selfmanaged.ClusterGoal;
+import io.garboard.spi.storage.StorageException;
+import java.io.IOException;
+import java.util.List;
+import java.util.Set;
+
+/** A process with one backend, which no other process competes with. */
+public record TestHost(DataDir dir, Engines engines) implements Startup.Host {
+
+    public static final String BACKEND = "memory";
+
+    /** Takes the steps of a start with no special flag. */
+    public static MemberStorage open(DataDir dir, Engines engines) throws IOException, StorageException {
+        Startup startup = new TestHost(dir, engines).startup(ClusterSettings.found(List.of()), "", false, null);
+        startup.prepare();
+        return startup.open(startup.next());
+    }
+
+    public Startup startup(ClusterSettings rules, String name, boolean dropDamagedRows, ClusterGoal goal) {
+        StartFlags flags =
+                new StartFlags(name, BACKEND, false, Set.of(BACKEND), false, rules.forceNew(), dropDamagedRows, goal);
+        return new Startup(dir, flags, rules, this);
+    }
+
+    @Override
+    public Engines engines(String backend) {
+        return engines;
+    }
+
+    @Override
+    public void lock() throws IOException {
+        if (!dir.has(Name.LOCK)) {
+            dir.markers().set(Markers.Flag.LOCK, true);
+        }
+        dir.disk().createDirectories(dir.path(Name.SNAP));
+    }
+}

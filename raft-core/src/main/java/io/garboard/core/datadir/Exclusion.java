@@ -1,0 +1,76 @@
+package io.garboard.core.datadir;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A reason why a member must never take part again under its id. It is recorded beside the WAL before the member exits,
+ * because the peer that supplied the evidence may be down at the next start.
+ */
+public enum Exclusion {
+    LOST_DATA(
+            Name.LOST_DATA,
+            "has run before, but has lost its data: writes that it had acknowledged could be lost if it voted again"),
+    DIVERGED(
+            Name.DIVERGED,
+            "has committed entries that the rest of its cluster lacks. To keep its data instead of theirs, stop them"
+                    + " and start it with --force-new-cluster"),
+    CLAIMED(
+            Name.CLAIMED,
+            "bootstrapped an empty cluster, but a running cluster has its peer URL as a member's, so this node has lost"
+                    + " that cluster's data. To keep this member's own data instead, start it once with"
+                    + " --force-new-cluster");
+
+    private static final Logger LOG = LoggerFactory.getLogger(Exclusion.class);
+
+    private final String prefix;
+    private final String finding;
+
+    Exclusion(Name marker, String finding) {
+        this.prefix = marker.text();
+        this.finding = finding;
+    }
+
+    /** An earlier run has excluded this member. */
+    public static final class ExcludedException extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        public ExcludedException(String message) {
+            super(message);
+        }
+    }
+
+    /** A failure is only logged: the member is about to exit in any case. */
+    public void record(Markers.Wal markers, long memberId) {
+        try {
+            markers.exclude(this, memberId);
+        } catch (IOException e) {
+            LOG.error("cannot create {}; do not restart this member", fileName(memberId), e);
+        }
+    }
+
+    public static void check(Markers.Wal markers, long memberId) throws IOException {
+        Exclusion exclusion = markers.exclusion(memberId);
+        if (exclusion != null) {
+            throw new ExcludedException(exclusion.describe(markers.directory(), memberId));
+        }
+    }
+
+    public String reason(long memberId) {
+        return "member " + Long.toHexString(memberId) + " " + finding;
+    }
+
+    public String describe(Path wal, long memberId) {
+        String id = Long.toHexString(memberId);
+        return "an earlier run recorded in " + wal + " that " + reason(memberId)
+                + ". To rejoin, remove it (etcdctl member remove " + (this == CLAIMED ? "ID, on another member" : id)
+                + "), add it again, and start it with empty data and WAL directories and"
+                + " --initial-cluster-state=existing";
+    }
+
+    String fileName(long memberId) {
+        return prefix + Long.toHexString(memberId);
+    }
+}

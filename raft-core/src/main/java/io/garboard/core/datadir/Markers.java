@@ -1,0 +1,265 @@
+package io.garboard.core.datadir;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.garboard.core.membership.HistoryOrigin;
+import io.garboard.core.raft.LogPosition;
+import io.garboard.core.wal.Disk;
+import io.garboard.core.wal.MarkerFiles;
+import io.garboard.core.wal.WalIdentity;
+import java.io.IOException;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads and writes a member's marker files, and is the only class that knows what their names encode. {@link Swap} keeps those of its
+ * own operations. Every change is durable when it returns. Any thread.
+ */
+public record Markers(DataDir dir) {
+
+    /** A marker that is either there or not. */
+    public enum Flag {
+        LOCK(Name.LOCK),
+        NEW_HISTORY(Name.NEW_HISTORY),
+        CORRUPT(Name.CORRUPT),
+        VERIFY(Name.VERIFY),
+        REPLACEABLE(Name.REPLACEABLE),
+        OBSOLETE(Name.OBSOLETE),
+        SUPERSEDED(Name.SUPERSEDED),
+        FORMING(Name.FORMING);
+
+        private final Name name;
+
+        Flag(Name name) {
+            this.name = name;
+        }
+    }
+
+    private static final int CALLER_CHARS_MAX = 200;
+
+    public void set(Flag flag, boolean on) throws IOException {
+        if (on) {
+            dir.add(flag.name);
+        } else {
+            dir.remove(flag.name);
+        }
+    }
+
+    public Wal wal() {
+        return new Wal(dir.disk(), dir.wal());
+    }
+
+    /** Sets {@link Flag#NEW_HISTORY} of the member that is being staged. */
+    public void setStagedIsNewHistory(boolean on) throws IOException {
+        Wal.set(new MarkerFiles(dir.disk(), dir.path(Name.UNFINISHED)), Name.NEW_HISTORY, on);
+    }
+
+    /** The one-time settings that this data has behind it. */
+    public List<String> decisions() throws IOException {
+        return dir.suffixes(Name.DECIDED);
+    }
+
+    public void addDecision(String decision) throws IOException {
+        dir.add(Name.DECIDED, decision);
+    }
+
+    /** The peer URLs of the members that have called; an empty list for one whose URLs were too long for a name. */
+    public List<List<String>> callers() throws IOException {
+        return dir.suffixes(Name.CALLER).stream()
+                .map(name -> name.isEmpty()
+                        ? List.<String>of()
+                        : List.of(URLDecoder.decode(name, UTF_8).split(",", -1)))
+                .toList();
+    }
+
+    public void addCaller(List<String> peerUrls) throws IOException {
+        String encoded = URLEncoder.encode(String.join(",", peerUrls), UTF_8);
+        dir.add(Name.CALLER, encoded.length() > CALLER_CHARS_MAX ? "" : encoded);
+    }
+
+    public void clearCallers() throws IOException {
+        dir.removeAll(Name.CALLER);
+    }
+
+    /** Whether the restored backend is complete, and has this id. */
+    public boolean isStaged(String id) throws IOException {
+        return dir.suffixes(Name.STAGED).contains(id);
+    }
+
+    public void addStaged(String id) throws IOException {
+        dir.add(Name.STAGED, id);
+    }
+
+    public void clearStaged() throws IOException {
+        dir.removeAll(Name.STAGED);
+    }
+
+    /** The values of the restore settings that the member has stopped for. */
+    public List<String> switches() throws IOException {
+        return dir.suffixes(Name.SWITCHING);
+    }
+
+    public void addSwitch(String values) throws IOException {
+        dir.add(Name.SWITCHING, values);
+        dir.disk().forceDirectory(dir.path(Name.MEMBER));
+    }
+
+    /** Whether a kept copy waits for a repair to complete. */
+    public boolean hasRepairs() throws IOException {
+        return !dir.suffixes(Name.REPAIRS).isEmpty();
+    }
+
+    /** The copies of the repairs in progress then stay for good. */
+    public void clearRepairs() throws IOException {
+        dir.removeAll(Name.REPAIRS);
+    }
+
+    public void clearMembers() throws IOException {
+        dir.remove(Name.MEMBERS);
+    }
+
+    /** The markers in a WAL directory, which move with it. */
+    public record Wal(Disk disk, Path directory) {
+
+        private static final Pattern DECIMALS = Pattern.compile("(\\d{1,18})-(\\d{1,18})");
+        private static final Pattern IDS = Pattern.compile("([0-9a-f]{1,16})-([0-9a-f]{1,16})");
+
+        /** The WAL's entries up to {@code index} include the one that made the encryption state's {@code version}. */
+        public record Purged(long version, long index) {}
+
+        private MarkerFiles files() {
+            return new MarkerFiles(disk, directory);
+        }
+
+        private static void set(MarkerFiles files, Name name, boolean on) throws IOException {
+            if (on) {
+                files.add(name.text());
+            } else {
+                files.remove(name.text());
+            }
+        }
+
+        /** Null unless an earlier run has excluded the member. */
+        public @Nullable Exclusion exclusion(long memberId) throws IOException {
+            for (Exclusion exclusion : Exclusion.values()) {
+                if (files().contains(exclusion.fileName(memberId))) {
+                    return exclusion;
+                }
+            }
+            return null;
+        }
+
+        public void exclude(Exclusion exclusion, long memberId) throws IOException {
+            files().add(exclusion.fileName(memberId));
+        }
+
+        public void readmit(Exclusion exclusion, long memberId) throws IOException {
+            files().remove(exclusion.fileName(memberId));
+        }
+
+        /** Whether another cluster has claimed the member, whatever its id. */
+        public boolean isClaimed() throws IOException {
+            return !files().suffixes(Name.CLAIMED.text()).isEmpty();
+        }
+
+        /** The member had no keys when it was claimed. */
+        public void setUnused() throws IOException {
+            set(files(), Name.UNUSED, true);
+        }
+
+        public boolean isBootstrappedAlone() throws IOException {
+            return files().contains(Name.FOUNDED_ALONE.text());
+        }
+
+        public void setBootstrappedAlone(boolean on) throws IOException {
+            set(files(), Name.FOUNDED_ALONE, on);
+        }
+
+        /** The random id that the WAL shares with its engine; none before its first start. */
+        public List<String> ids() throws IOException {
+            return files().suffixes(Name.WAL_ID.text());
+        }
+
+        public void addId(String id) throws IOException {
+            files().add(Name.WAL_ID.text() + id);
+        }
+
+        /** A copy of what the segment headers say, for when none of them is readable; null if it is not recorded. */
+        public @Nullable WalIdentity owner() throws IOException {
+            Matcher ids = IDS.matcher(String.join(" ", files().suffixes(Name.OWNER.text())));
+            return ids.matches()
+                    ? new WalIdentity(
+                            Long.parseUnsignedLong(ids.group(1), 16), Long.parseUnsignedLong(ids.group(2), 16))
+                    : null;
+        }
+
+        /** Does nothing if one is recorded. */
+        public void setOwner(WalIdentity owner) throws IOException {
+            if (files().suffixes(Name.OWNER.text()).isEmpty()) {
+                files().add(Name.OWNER.text() + Long.toHexString(owner.clusterId()) + "-"
+                        + Long.toHexString(owner.memberId()));
+            }
+        }
+
+        /** The members that are known to have run. */
+        public List<Long> started() throws IOException {
+            return files().suffixes(Name.STARTED.text()).stream()
+                    .filter(id -> id.matches("[0-9a-f]{1,16}"))
+                    .map(id -> Long.parseUnsignedLong(id, 16))
+                    .toList();
+        }
+
+        public void addStarted(long memberId) throws IOException {
+            files().add(Name.STARTED.text() + Long.toHexString(memberId));
+        }
+
+        public HistoryOrigin origin() throws IOException {
+            return files().suffixes(Name.ORIGIN.text()).stream()
+                    .map(HistoryOrigin::parse)
+                    .reduce(HistoryOrigin.UNKNOWN, HistoryOrigin::or);
+        }
+
+        public void addOrigin(HistoryOrigin origin) throws IOException {
+            files().add(Name.ORIGIN.text() + origin);
+        }
+
+        /** Where etcd's log ended; null unless the member has taken part in an import. */
+        public @Nullable LogPosition imported() throws IOException {
+            Matcher parts = DECIMALS.matcher(String.join(" ", files().suffixes(Name.IMPORTED_AT.text())));
+            return parts.matches()
+                    ? new LogPosition(Long.parseLong(parts.group(2)), Long.parseLong(parts.group(1)))
+                    : null;
+        }
+
+        public void setImported(LogPosition position) throws IOException {
+            files().add(Name.IMPORTED_AT.text() + position.term() + "-" + position.index());
+        }
+
+        /** Zeros if nothing was purged. */
+        public Purged purged() throws IOException {
+            return files().suffixes(Name.PURGED.text()).stream()
+                    .map(DECIMALS::matcher)
+                    .filter(Matcher::matches)
+                    .map(parts -> new Purged(Long.parseLong(parts.group(1)), Long.parseLong(parts.group(2))))
+                    .reduce(new Purged(0, 0), (one, other) -> other.version > one.version ? other : one);
+        }
+
+        public void setPurged(Purged purged) throws IOException {
+            files().removeAll(Name.PURGED.text());
+            files().add(Name.PURGED.text() + purged.version + "-" + purged.index);
+        }
+
+        /** For a directory in which a new WAL begins. Exclusions stay. */
+        public void clearHistory() throws IOException {
+            for (Name prefix :
+                    List.of(Name.WAL_ID, Name.OWNER, Name.PURGED, Name.STARTED, Name.ORIGIN, Name.IMPORTED_AT)) {
+                files().removeAll(prefix.text());
+            }
+        }
+    }
+}

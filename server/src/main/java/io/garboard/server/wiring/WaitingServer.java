@@ -1,0 +1,141 @@
+package io.garboard.server.wiring;
+
+import io.garboard.console.Answer;
+import io.garboard.console.ConsoleService;
+import io.garboard.console.health.ProblemList;
+import io.garboard.console.overview.Overviews;
+import io.garboard.console.wire.MemberOverview;
+import io.garboard.console.wire.OverviewRequest;
+import io.garboard.console.wire.OverviewResponse;
+import io.garboard.core.peer.wire.ManagedStatus;
+import io.garboard.core.service.Caller;
+import io.garboard.core.service.RequestContext;
+import io.garboard.core.wal.WalIdentity;
+import io.garboard.lifecycle.selfmanaged.Reconciler;
+import io.garboard.lifecycle.startup.Waiter;
+import io.garboard.proxy.StartTimeoutExtension;
+import io.garboard.proxy.StartupProbes;
+import io.garboard.proxy.WaitingListeners;
+import io.garboard.proxy.metrics.MetricsScrape;
+import io.garboard.proxy.peer.PeerSurveys;
+import io.garboard.proxy.peer.WaitingPeerListener;
+import io.garboard.server.config.ProxyFlags;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Stands in for a member whose start does not finish at once: it answers probes, the other members, {@code garboard status} and the
+ * console. Each listener is closed when the member takes its port. Thread-safe.
+ */
+final class WaitingServer implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(WaitingServer.class);
+    private static final int UPDATES_PER_RETRY = 30;
+    private static final WalIdentity NO_MEMBER = new WalIdentity(1, 1);
+    private static final Caller ANONYMOUS = new Caller("", "", Set.of());
+
+    private final ProxyFlags flags;
+    private final ProblemList problems;
+    private volatile @Nullable ConsoleService console;
+    private @Nullable WaitingListeners listeners;
+    private boolean closed;
+    private long failures;
+    private int pause;
+
+    WaitingServer(ProxyFlags flags, ProblemList problems) {
+        this.flags = flags;
+        this.problems = problems;
+    }
+
+    interface Work<T> {
+        T run() throws IOException;
+    }
+
+    /** Keeps the kubelet and systemd waiting while the work runs. */
+    @SuppressWarnings("try") // the resources are only held
+    <T> T hold(Supplier<String> readiness, @Nullable MetricsScrape metrics, Work<T> work) throws IOException {
+        try (StartTimeoutExtension systemd = new StartTimeoutExtension(System.getenv("NOTIFY_SOCKET"));
+                StartupProbes probes = new StartupProbes(flags.api(), readiness, metrics)) {
+            return work.run();
+        }
+    }
+
+    /** Asks the other members, and answers them, for as long as the waiter needs. */
+    <T> T await(Waiter<T> waiter) throws IOException {
+        try (WaitingPeerListener listener =
+                        new WaitingPeerListener(flags.peers(NO_MEMBER), waiter::status, waiter::contacted);
+                PeerSurveys surveys = new PeerSurveys(flags.peerTls())) {
+            waiter.contacted(List.of());
+            while (true) {
+                T result = waiter.next(
+                        waiter.status().getState() == ManagedStatus.State.ETCD
+                                ? surveys.askAboutImport(waiter.targets())
+                                : surveys.ask(waiter.targets(), 0, waiter.joinRequest()));
+                if (result != null) {
+                    return result;
+                }
+                Thread.sleep(Reconciler.TICK_MILLIS);
+                listener.reloadTls();
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("interrupted while waiting for the other members");
+        }
+    }
+
+    /** From now on the member can ask its peers, and knows whether authentication is on. */
+    void use(ConsoleService started) {
+        console = started;
+    }
+
+    synchronized void update() {
+        if (listeners != null) {
+            listeners.reloadTls();
+        } else if (!closed && !problems.outages().isEmpty() && pause-- <= 0) {
+            try {
+                listeners = new WaitingListeners(flags.api(), this::overview);
+            } catch (IOException | RuntimeException e) {
+                pause = UPDATES_PER_RETRY;
+                if (failures++ == 0) {
+                    LOG.warn("garboard status cannot reach this member while it waits: {}", e.getMessage());
+                }
+            }
+        }
+    }
+
+    private CompletableFuture<OverviewResponse> overview() {
+        ConsoleService started = console;
+        if (started == null) {
+            return CompletableFuture.completedFuture(Overviews.partial(problems.memberName(), problems.findings()));
+        }
+        Answer<OverviewResponse> answer = new Answer<>();
+        started.overview(
+                new RequestContext(0, ANONYMOUS, Long.MAX_VALUE), OverviewRequest.getDefaultInstance(), answer);
+        return answer.future()
+                .thenApply(WaitingServer::markWaiting)
+                .exceptionally(refused -> Overviews.partial(problems.memberName(), problems.outages()));
+    }
+
+    private static OverviewResponse markWaiting(OverviewResponse overview) {
+        OverviewResponse.Builder marked = overview.toBuilder();
+        marked.getMembersBuilderList().stream()
+                .filter(MemberOverview.Builder::getHere)
+                .forEach(self -> self.setRole(MemberOverview.Role.WAITING));
+        return marked.build();
+    }
+
+    @Override
+    public synchronized void close() {
+        closed = true;
+        if (listeners != null) {
+            listeners.close();
+            listeners = null;
+        }
+    }
+}

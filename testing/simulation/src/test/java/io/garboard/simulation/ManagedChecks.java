@@ -1,0 +1,170 @@
+package io.garboard.simulation;
+
+import static io.garboard.simulation.Violation.require;
+
+import io.garboard.core.cluster.ClusterMember;
+import io.garboard.core.datadir.KeptCopy;
+import io.garboard.lifecycle.selfmanaged.ClusterGoal;
+import io.garboard.lifecycle.startup.Startup;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+
+/** What must hold of self-managed clusters, judged from the machines' disks and the acknowledged writes. */
+final class ManagedChecks {
+
+    /** A cluster, from its founding or restore on. */
+    static final class Cluster {
+        final long id;
+        final int generation;
+        /** What it must not lose. */
+        final Set<String> keys = new TreeSet<>();
+
+        List<ClusterMember> members = List.of();
+        long membersIndex;
+
+        Cluster(long id, int generation) {
+            this.id = id;
+            this.generation = generation;
+        }
+
+        List<ClusterMember> voters() {
+            return members.stream().filter(member -> !member.learner()).toList();
+        }
+    }
+
+    /** The newest cluster that has acknowledged a write; null before. */
+    Cluster current;
+
+    private final ManagedSimulation simulation;
+    private final Map<Long, Cluster> clusters = new HashMap<>();
+    private final Set<String> continued = new HashSet<>();
+
+    ManagedChecks(ManagedSimulation simulation) {
+        this.simulation = simulation;
+    }
+
+    void founded(ManagedMachine founder, long clusterId) {
+        if (founder.isRebuilt) {
+            clusters.put(clusterId, new Cluster(clusterId, -1));
+            return;
+        }
+        require(simulation.store.keys == null, founder.name + " founds an empty cluster beside its backups");
+        begin(founder, clusterId, false);
+        simulation.count("foundings");
+    }
+
+    void restored(ManagedMachine founder, long clusterId, ClusterGoal.Restore setting) {
+        require(setting != null || !simulation.store.hasRival, founder.name + " guesses between two histories");
+        require(
+                setting == null || !simulation.store.restoreIds.contains(setting.id()),
+                founder.name + " carries out a restore setting again");
+        begin(founder, clusterId, setting != null).keys.addAll(simulation.store.keys);
+        simulation.count(setting == null ? "automatic restores" : "restores by setting");
+    }
+
+    private Cluster begin(ManagedMachine founder, long clusterId, boolean decided) {
+        simulation.trace.add(founder.number + 1, "BEGINS", Long.toHexString(clusterId));
+        for (ManagedMachine other : simulation.machines) {
+            boolean named = founder.goal.members().stream()
+                    .anyMatch(member -> member.getName().equals(other.name));
+            require(
+                    decided || !(named && other.hasServed && simulation.wasWantedThroughout(other)),
+                    founder.name + " begins a cluster though " + other.name + " has data");
+        }
+        require(decided || current == null || !hasQuorumOfDisks(current), founder.name + " begins a second cluster");
+        Cluster cluster = new Cluster(clusterId, clusters.size());
+        clusters.put(clusterId, cluster);
+        return cluster;
+    }
+
+    boolean hasQuorumOfDisks(Cluster cluster) {
+        return cluster.voters().stream().filter(this::hasDisk).count()
+                > cluster.voters().size() / 2;
+    }
+
+    boolean hasDisk(ClusterMember member) {
+        ManagedMachine machine = simulation.machineAt(member.peerUrls());
+        return machine.identity != null && machine.identity.memberId() == member.id();
+    }
+
+    /** The operator has accepted that what the survivor lacks is lost. */
+    void forced(ManagedMachine survivor, long clusterId) {
+        if (survivor.isRebuilt) {
+            return;
+        }
+        require(!continued.contains(survivor.goal.continueFrom().id()), survivor.name + " is forced to continue again");
+        if (simulation.faults.isMistaken(survivor.goal.continueFrom())) {
+            require(
+                    simulation.isCut(survivor, simulation.machines.get((survivor.number + 1) % simulation.size)),
+                    survivor.name + " is forced beside a quorum that it reaches");
+            survivor.splitOff = true;
+            return;
+        }
+        survivor.dropsDamagedRows = false;
+        Cluster cluster = clusters.get(clusterId);
+        cluster.keys.clear();
+        cluster.membersIndex = 0;
+        cluster.members = List.of();
+        current = cluster;
+    }
+
+    void started(ManagedMachine machine, Startup.Plan plan) {
+        simulation.trace.add(machine.number + 1, "runs", Long.toHexString(machine.identity.memberId()));
+        if (plan.settings().forceNew()) {
+            continued.add(machine.goal.continueFrom().id());
+            simulation.count(machine.splitOff ? "mistaken continuations" : "continuations");
+        } else if (!plan.settings().remotes().isEmpty()) {
+            simulation.count(machine.copies().isEmpty() ? "joins" : "joins after setting data aside");
+        } else if (machine.copies().stream().anyMatch(KeptCopy::temporary)) {
+            simulation.count("rebuilds");
+        }
+    }
+
+    /** Follows the applied membership. */
+    void look(ManagedLife life) {
+        Cluster cluster = clusters.get(life.machine.identity.clusterId());
+        long index = life.member.membership().status().appliedIndex();
+        List<ClusterMember> members = life.member.membership().members();
+        if (life.machine.splitOff || !life.member.membership().status().isLeader() || index <= cluster.membersIndex) {
+            return;
+        }
+        require(members.stream().filter(ClusterMember::learner).count() <= 1, "two members are added at once");
+        for (ClusterMember voter : cluster.voters()) {
+            if (members.stream().noneMatch(member -> member.id() == voter.id())) {
+                simulation.count("voters removed");
+                require(
+                        !hasDisk(voter) || !simulation.wasWantedThroughout(simulation.machineAt(voter.peerUrls())),
+                        "a wanted voter with its data is removed: " + voter);
+            }
+        }
+        if (!members.equals(cluster.members)) {
+            simulation.trace.add(life.machine.number + 1, "members", members);
+        }
+        cluster.members = members;
+        cluster.membersIndex = index;
+    }
+
+    void acknowledged(ManagedLife life, String key) {
+        simulation.lastCopies.acknowledged(key);
+        if (life.machine.splitOff) {
+            return;
+        }
+        look(life);
+        Cluster cluster = clusters.get(life.machine.identity.clusterId());
+        require(current == null || cluster.generation >= current.generation, "two clusters acknowledge writes");
+        if (cluster != current && !simulation.faults.isResizing()) {
+            int voters = (int) life.member.membership().members().stream()
+                    .filter(member -> !member.learner())
+                    .count();
+            require(
+                    voters > life.machine.goal.members().size() / 2,
+                    "a minority of the wanted disks acknowledges a write");
+        }
+        current = cluster;
+        cluster.keys.add(key);
+    }
+}

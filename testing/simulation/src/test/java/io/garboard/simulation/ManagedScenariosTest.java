@@ -1,0 +1,280 @@
+package io.garboard.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.garboard.core.datadir.KeptCopy;
+import io.garboard.core.peer.PeerHandler;
+import io.garboard.lifecycle.selfmanaged.ClusterGoal;
+import java.util.List;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Sequences of faults and settings that the random simulation reaches rarely or never. */
+class ManagedScenariosTest {
+
+    private static final long SECOND = 1_000_000_000L;
+
+    private ManagedSimulation simulation;
+    private List<ManagedMachine> members;
+
+    private void onThreeMembers(boolean followsFile, Runnable script) {
+        simulation = LongStream.range(1, 100)
+                .mapToObj(seed -> new ManagedSimulation(seed, null))
+                .filter(each -> each.size == 3 && each.followsFile == followsFile)
+                .findFirst()
+                .orElseThrow();
+        members = simulation.machines.subList(0, 3);
+        simulation.runScript(script);
+    }
+
+    private void rollOut(ClusterGoal.Restore restore, ClusterGoal.ContinueFrom continueFrom) {
+        for (ManagedMachine machine : members) {
+            simulation.configure(machine, goal -> new ClusterGoal(goal.members(), true, true, restore, continueFrom));
+            simulation.runFor(20 * SECOND);
+        }
+    }
+
+    private void assertWritesGoOn() {
+        int before = simulation.checks.current.keys.size();
+        simulation.runFor(30 * SECOND);
+        assertThat(simulation.checks.current.keys.size())
+                .as("acknowledged writes")
+                .isGreaterThan(before);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aMajorityElectsALeaderWhenItsPartitionHealsDespiteContinueFrom(boolean followsFile) {
+        onThreeMembers(followsFile, () -> {
+            ManagedMachine named = members.get(1);
+            named.off = true;
+            simulation.died(named, false, "is switched off");
+            assertWritesGoOn();
+            simulation.cuts.add(ManagedSimulation.link(members.get(0), members.get(2)));
+            simulation.runFor(5 * SECOND);
+            rollOut(null, new ClusterGoal.ContinueFrom("mistake-1", named.name));
+
+            simulation.cuts.clear();
+
+            assertWritesGoOn();
+            named.off = false;
+            simulation.start(named);
+        });
+        assertThat(members).allMatch(machine -> machine.copies().isEmpty());
+    }
+
+    @Test
+    void aMemberThatCannotReadTheBackupsDoesNotHoldUpAMajorityThatHasStopped() {
+        onThreeMembers(false, () -> {
+            simulation.store.backUp(simulation.checks.current.id, simulation.checks.current.keys);
+            simulation.store.unreadableFor = List.of(members.get(2));
+
+            rollOut(new ClusterGoal.Restore("a", null, 0, ""), null);
+
+            assertThat(simulation.counts).containsEntry("restores by setting", 1);
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+    void aClusterServesUntilItsRestoreCanWork(boolean followsFile, boolean isListed) {
+        onThreeMembers(followsFile, () -> {
+            simulation.store.backUp(simulation.checks.current.id, simulation.checks.current.keys);
+            simulation.store.failing = !isListed;
+            simulation.store.unreadableFor = members;
+
+            rollOut(new ClusterGoal.Restore("a", null, 0, ""), null);
+
+            assertWritesGoOn();
+            simulation.store.failing = false;
+            simulation.store.unreadableFor = List.of();
+        });
+        assertThat(simulation.counts).containsEntry("restores by setting", 1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void ioErrorsOnAllDisksQuarantineNothing(boolean onlyFsyncs) {
+        onThreeMembers(false, () -> {
+            simulation.faults.failAllDisks(onlyFsyncs, 30 * SECOND);
+            assertThat(members).allMatch(machine -> machine.copies().isEmpty());
+        });
+        assertThat(simulation.counts).doesNotContainKey("rebuilds");
+    }
+
+    @Test
+    void aQuarantinedEngineStaysUntilItIsRebuilt() {
+        onThreeMembers(false, () -> {
+            simulation.runFor(60 * SECOND);
+            ManagedMachine victim = members.get(0);
+            members.forEach(other -> simulation.cuts.add(ManagedSimulation.link(victim, other)));
+            simulation.died(victim, true, "has a corrupt row");
+            simulation.lastCopies.destroy(() -> victim.site.current().rotOldestWrite());
+            simulation.runFor(60 * SECOND);
+            assertThat(victim.copies()).anyMatch(KeptCopy::hasEngine);
+            simulation.cuts.clear();
+        });
+    }
+
+    @Test
+    void continueFromDoesNotActAgainAfterARestart() {
+        onThreeMembers(false, () -> {
+            for (ManagedMachine lost : members.subList(1, 3)) {
+                lost.off = true;
+                loseDisk(lost);
+            }
+            ClusterGoal.ContinueFrom setting = new ClusterGoal.ContinueFrom("a", members.get(0).name);
+            for (ManagedMachine machine : members) {
+                simulation.configure(machine, goal -> new ClusterGoal(goal.members(), true, true, null, setting));
+            }
+            // Killed before it leads, when it would record the setting in any case.
+            long deadline = simulation.schedule.nowNanos() + 60 * SECOND;
+            while (!simulation.counts.containsKey("continuations")) {
+                assertThat(simulation.schedule.step(deadline)).isTrue();
+            }
+            simulation.died(members.get(0), false, "is killed");
+            simulation.runFor(60 * SECOND);
+            for (ManagedMachine lost : members.subList(1, 3)) {
+                lost.off = false;
+                simulation.start(lost);
+            }
+        });
+        assertThat(simulation.counts).containsEntry("continuations", 1);
+    }
+
+    @Test
+    void aRestoreSettingDoesNotActAgainAfterAllDisksAreLost() {
+        onThreeMembers(false, () -> {
+            simulation.store.backUp(simulation.checks.current.id, simulation.checks.current.keys);
+            rollOut(new ClusterGoal.Restore("a", null, 0, ""), null);
+            assertWritesGoOn();
+            simulation.store.backUp(simulation.checks.current.id, simulation.checks.current.keys);
+            members.forEach(this::loseDisk);
+        });
+        assertThat(simulation.counts).containsEntry("restores by setting", 1).containsEntry("automatic restores", 1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, space", "2, space", "2, key"})
+    void noMemberStopsUntilEachCanTakeTheRestore(int lacking, String what) {
+        onThreeMembers(true, () -> {
+            simulation.store.backUp(simulation.checks.current.id, simulation.checks.current.keys);
+            simulation.store.sizeBytes = 1L << 30;
+            if (what.equals("key")) {
+                simulation.store.keylessFor = List.of(members.get(lacking));
+            } else {
+                members.get(lacking).disk.leaveFree(1L << 30);
+            }
+            List<ManagedLife> before =
+                    members.stream().map(machine -> machine.life).toList();
+            rollOut(new ClusterGoal.Restore("a", null, 0, ""), null);
+            assertWritesGoOn();
+            assertThat(members).map(machine -> machine.life).isEqualTo(before);
+            simulation.store.keylessFor = List.of();
+            members.get(lacking).disk.leaveFree(4L << 30);
+        });
+        assertThat(simulation.counts).containsEntry("restores by setting", 1);
+    }
+
+    @Test
+    void noMemberStopsWhileTheirSettingsDifferInTheTarget() {
+        onThreeMembers(true, () -> {
+            simulation.store.backUp(simulation.checks.current.id, simulation.checks.current.keys);
+            for (ManagedMachine machine : members) {
+                ClusterGoal.Restore restore =
+                        new ClusterGoal.Restore("a", null, machine.equals(members.get(0)) ? 5 : 6, "");
+                simulation.configure(machine, goal -> new ClusterGoal(goal.members(), true, true, restore, null));
+            }
+            simulation.runFor(60 * SECOND);
+            assertWritesGoOn();
+            assertThat(simulation.counts).doesNotContainKey("restores by setting");
+            rollOut(new ClusterGoal.Restore("a", null, 6, ""), null);
+        });
+        assertThat(simulation.counts).containsEntry("restores by setting", 1);
+    }
+
+    @Test
+    void aRejectedRestoreDoesNotActAfterAllDisksAreLost() {
+        onThreeMembers(true, () -> {
+            simulation.store.backUp(simulation.checks.current.id, simulation.checks.current.keys);
+            simulation.store.revisionMax = 4;
+            rollOut(new ClusterGoal.Restore("mistake-1", null, 5, ""), null);
+            simulation.store.revisionMax = 5;
+            members.forEach(this::loseDisk);
+            simulation.runFor(60 * SECOND);
+            rollOut(null, null);
+        });
+        assertThat(simulation.counts).doesNotContainKey("restores by setting").containsEntry("automatic restores", 1);
+    }
+
+    @Test
+    void noMemberStopsForAnImpossibleRestore() {
+        onThreeMembers(true, () -> {
+            simulation.store.backUp(simulation.checks.current.id, simulation.checks.current.keys);
+            List<ManagedLife> before =
+                    members.stream().map(machine -> machine.life).toList();
+            rollOut(new ClusterGoal.Restore("mistake-1", null, Long.MAX_VALUE, ""), null);
+            assertWritesGoOn();
+            assertThat(members).map(machine -> machine.life).isEqualTo(before);
+        });
+    }
+
+    @Test
+    void anEmptyMemberThatIsCalledBeginsNoClusterThoughItsFlagsNameNobodyElse() {
+        onThreeMembers(false, () -> {
+            ManagedMachine first = members.get(0);
+            ClusterGoal ofThree = first.goal;
+            first.goal = new ClusterGoal(simulation.members(1), true, true, null, null);
+            loseDisk(first);
+            // The first call comes late, but within the time for which a founder listens.
+            members.forEach(other -> simulation.cuts.add(ManagedSimulation.link(first, other)));
+            simulation.start(first);
+            simulation.runFor(2 * SECOND);
+            simulation.cuts.clear();
+            simulation.runFor(20 * SECOND);
+            simulation.configure(first, goal -> ofThree);
+        });
+        assertThat(simulation.counts).containsEntry("foundings", 1).doesNotContainKey("automatic restores");
+    }
+
+    @Test
+    void aLearnerThatTakesMinutesToStartKeepsItsPlace() {
+        onThreeMembers(false, () -> {
+            ManagedMachine slow = members.get(2);
+            loseDisk(slow);
+            long deadline = simulation.schedule.nowNanos() + 60 * SECOND;
+            while (slow.identity == null) {
+                assertThat(simulation.schedule.step(deadline)).isTrue();
+            }
+            long id = slow.identity.memberId();
+            members.forEach(other -> simulation.cuts.add(ManagedSimulation.link(slow, other)));
+            ManagedMachine next = simulation.machines.get(3);
+            simulation.size = 4;
+            next.off = false;
+            for (ManagedMachine machine : simulation.machines.subList(0, 4)) {
+                simulation.configure(machine, goal -> goal.withMembers(simulation.members(4)));
+            }
+            simulation.runFor(120 * SECOND);
+            assertThat(members.get(0).life.member.membership().isRemoved(id)).isFalse();
+            simulation.cuts.clear();
+        });
+    }
+
+    /** The handshake refuses a peer that has run before and has no history. */
+    @Test
+    void theHandshakeKnowsWhichPeersHaveRun() {
+        onThreeMembers(false, () -> {
+            PeerHandler handler = members.get(0).life.network.handler;
+            assertThat(members).allMatch(machine -> handler.isStarted(machine.identity.memberId()));
+            assertThat(handler.isStarted(42)).isFalse();
+        });
+    }
+
+    private void loseDisk(ManagedMachine machine) {
+        simulation.died(machine, true, "loses its disk");
+        simulation.lastCopies.destroy(machine::wipe);
+    }
+}

@@ -1,0 +1,49 @@
+package io.garboard.simulation;
+
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.LongStream;
+
+/** Runs seeds of {@link ManagedSimulation}, for {@code bin/simulate --self-managed}. */
+final class ManagedSeeds {
+
+    private static final int PROGRESS_SEEDS = 200;
+
+    /** What the runs went through. */
+    final Map<String, Integer> counts = new ConcurrentSkipListMap<>();
+
+    /** Returns the failures. */
+    List<String> run(long first, int count, boolean traced) {
+        Seeds.quiet();
+        AtomicInteger finished = new AtomicInteger();
+        LongStream seeds = LongStream.range(first, first + count);
+        return (traced ? seeds : seeds.parallel())
+                .mapToObj(seed -> {
+                    String failure = run(seed, traced);
+                    if (finished.incrementAndGet() % PROGRESS_SEEDS == 0) {
+                        System.err.printf("%d of %d seeds%n", finished.get(), count);
+                    }
+                    return failure;
+                })
+                .filter(failure -> !failure.isEmpty())
+                .toList();
+    }
+
+    private String run(long seed, boolean traced) {
+        ManagedSimulation simulation = new ManagedSimulation(seed, traced ? System.out : null);
+        try {
+            simulation.run();
+            simulation.counts.forEach((what, times) -> counts.merge(what, times, Integer::sum));
+            return "";
+        } catch (RuntimeException | Error e) {
+            StringWriter stack = new StringWriter();
+            e.printStackTrace(new PrintWriter(stack));
+            return "seed " + seed + ": " + e.getMessage() + "\n" + simulation.trace.tail(40) + stack
+                    + "replay with: bin/simulate --self-managed --seed " + seed + " --trace\n";
+        }
+    }
+}

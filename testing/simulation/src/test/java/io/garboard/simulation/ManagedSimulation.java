@@ -1,0 +1,349 @@
+package io.garboard.simulation;
+
+import static io.garboard.core.service.RequestContext.INTERNAL;
+import static io.garboard.simulation.Violation.require;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.garboard.core.datadir.KeptCopy;
+import io.garboard.core.peer.wire.ManagedMember;
+import io.garboard.core.service.ResponseCallback;
+import io.garboard.etcd.mvcc.KeyValue;
+import io.garboard.etcd.rpc.PutRequest;
+import io.garboard.etcd.rpc.RangeRequest;
+import io.garboard.etcd.wire.RangeResponse;
+import io.garboard.lifecycle.selfmanaged.ClusterGoal;
+import io.garboard.lifecycle.selfmanaged.Waiting;
+import java.io.PrintStream;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
+
+/**
+ * One run of self-managed members from one seed: rounds of faults, after each of which the cluster must become what its flags say,
+ * with every acknowledged write. The members are whole; only their threads, disks, network and backup store are simulated.
+ */
+final class ManagedSimulation {
+
+    private static final long SECOND = 1_000_000_000L;
+    private static final int ROUNDS = 3;
+    /** Longer than the longest backoff. */
+    private static final long SETTLED_WITHIN = 900 * SECOND;
+    /** For how long the operator looks at the same message before following it. */
+    private static final long PATIENCE = 60 * SECOND;
+
+    final Schedule schedule = new Schedule();
+    final Trace trace;
+    final List<ManagedMachine> machines = new ArrayList<>();
+    final Set<Integer> cuts = new HashSet<>();
+    final ManagedStore store = new ManagedStore(this);
+    final ManagedChecks checks = new ManagedChecks(this);
+    final LastCopies lastCopies = new LastCopies(machines);
+    final ManagedFaults faults;
+    final Map<String, Integer> counts = new TreeMap<>();
+    /** Whether members follow a cluster file, instead of reading flags at their start. */
+    final boolean followsFile;
+
+    int size;
+    int pendingRollouts;
+    boolean pausesWrites;
+
+    /** Without backups, the disks have the only copies. */
+    private final boolean backsUp;
+
+    private final SplittableRandom random;
+    private final Map<ManagedMachine, Waiting> waits = new HashMap<>();
+    private int settledSize;
+    private int writes;
+    private int decisions;
+
+    ManagedSimulation(long seed, PrintStream out) {
+        random = new SplittableRandom(seed);
+        trace = new Trace(schedule, out);
+        faults = new ManagedFaults(this, random.split());
+        followsFile = random.nextBoolean();
+        backsUp = random.nextInt(4) > 0;
+        size = List.of(1, 3, 3, 3, 5).get(random.nextInt(5));
+        settledSize = size;
+        IntStream.range(0, 5).forEach(number -> machines.add(new ManagedMachine(number, random.split())));
+        for (ManagedMachine machine : machines) {
+            machine.goal = new ClusterGoal(members(size), true, true, null, null);
+            machine.off = machine.number >= size;
+        }
+    }
+
+    List<ManagedMember> members(int count) {
+        return machines.subList(0, count).stream()
+                .map(machine -> ClusterGoal.member(machine.name, machine.urls))
+                .toList();
+    }
+
+    ManagedMachine machineAt(List<String> urls) {
+        return machines.stream()
+                .filter(machine -> machine.urls.equals(urls))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    static int link(ManagedMachine one, ManagedMachine other) {
+        return 1 << one.number | 1 << other.number;
+    }
+
+    boolean isCut(ManagedMachine one, ManagedMachine other) {
+        return cuts.contains(link(one, other));
+    }
+
+    /** Whether both the old and the new flags name it. */
+    boolean wasWantedThroughout(ManagedMachine machine) {
+        return machine.number < Math.min(size, settledSize);
+    }
+
+    void count(String what) {
+        counts.merge(what, 1, Integer::sum);
+    }
+
+    void note(ManagedMachine machine, Waiting waiting) {
+        if (!Objects.equals(waits.put(machine, waiting), waiting) && waiting != null) {
+            trace.add(machine.number + 1, "waits", waiting.text());
+            count("waits: " + waiting.reason().label());
+        }
+    }
+
+    /** Forms the cluster without faults, runs the script, and checks the outcome as after a round of faults. */
+    void runScript(Runnable script) {
+        machines.forEach(this::start);
+        write();
+        settle();
+        runFor(20 * SECOND);
+        script.run();
+        settle();
+        lastCopies.check();
+        verify();
+    }
+
+    void run() {
+        trace.add(0, "begins", "size=" + size + " gentle=" + faults.gentle + " followsFile=" + followsFile);
+        machines.forEach(machine -> schedule.after(1 + random.nextLong(5 * SECOND), () -> start(machine)));
+        write();
+        for (int round = 0; round < ROUNDS; round++) {
+            faults.run(30 * SECOND);
+            trace.add(0, "FAULT", "no more");
+            lastCopies.check();
+            settle();
+            lastCopies.check();
+            verify();
+        }
+    }
+
+    void runFor(long nanos) {
+        long end = schedule.nowNanos() + nanos;
+        while (schedule.step(end)) {
+            // The next event.
+        }
+    }
+
+    void start(ManagedMachine machine) {
+        if (machine.life == null && !machine.off) {
+            machine.life = new ManagedLife(this, machine);
+            machine.life.begin();
+        }
+    }
+
+    /** The supervisor starts it again. */
+    void died(ManagedMachine machine, boolean powerLoss, String how) {
+        trace.add(machine.number + 1, "FAULT", how);
+        machine.die(powerLoss);
+        schedule.after(SECOND / 10 + random.nextLong(3 * SECOND), () -> start(machine));
+    }
+
+    void configure(ManagedMachine machine, UnaryOperator<ClusterGoal> change) {
+        machine.goal = change.apply(machine.goal);
+        trace.add(
+                machine.number + 1,
+                "configured",
+                machine.goal.members().size() + " " + machine.goal.restore() + " " + machine.goal.continueFrom());
+        if (!followsFile) {
+            died(machine, false, "restarts with new flags");
+        }
+    }
+
+    private List<ManagedLife> running() {
+        return machines.stream()
+                .map(machine -> machine.life)
+                .filter(life -> life != null && life.reconciler != null)
+                .toList();
+    }
+
+    private void write() {
+        running().forEach(checks::look);
+        ManagedLife life = machines.get(random.nextInt(size)).life;
+        if (life != null && life.serves() && !pausesWrites) {
+            String key = "k" + ++writes;
+            PutRequest put = PutRequest.newBuilder()
+                    .setKey(ByteString.copyFromUtf8(key))
+                    .setValue(ByteString.copyFromUtf8(LastCopies.valueOf(key)))
+                    .build();
+            life.run("put", () -> life.member
+                    .kv()
+                    .put(INTERNAL, put, ResponseCallback.ignore().then(response -> {
+                        checks.acknowledged(life, key);
+                        if (backsUp && random.nextInt(10) == 0 && !life.machine.splitOff) {
+                            store.backUp(checks.current.id, checks.current.keys);
+                        }
+                    })));
+        }
+        schedule.after(random.nextLong(SECOND / 2), this::write);
+    }
+
+    boolean isSettled() {
+        ManagedChecks.Cluster cluster = checks.current;
+        return pendingRollouts == 0
+                && cluster != null
+                && cluster.members.size() == size
+                && cluster.voters().stream().filter(checks::hasDisk).count() == size
+                && machines.subList(0, size).stream()
+                        .allMatch(machine -> machine.life != null
+                                && machine.life.serves()
+                                && machine.life.member.hasLeader()
+                                && machine.copies().stream().noneMatch(KeptCopy::temporary)
+                                && machine.identity.clusterId() == cluster.id
+                                && machine.life.member.membership().members().equals(cluster.members)
+                                && (machine.goal.restore() == null
+                                        || !machine.goal
+                                                .restore()
+                                                .isPending(machine.life.status().getDecisionsList())));
+    }
+
+    private void settle() {
+        long deadline = schedule.nowNanos() + SETTLED_WITHIN;
+        long stuckSince = schedule.nowNanos();
+        while (!isSettled()) {
+            require(schedule.nowNanos() < deadline, "the cluster does not settle: " + describe());
+            runFor(SECOND);
+            if (machines.stream().noneMatch(this::needsOperator)) {
+                stuckSince = schedule.nowNanos();
+            } else if (schedule.nowNanos() - stuckSince > PATIENCE) {
+                intervene();
+                stuckSince = schedule.nowNanos();
+            }
+        }
+        for (ManagedMachine machine : machines.subList(size, machines.size())) {
+            machine.off = true;
+            machine.die(false);
+        }
+        settledSize = size;
+        faults.settled();
+    }
+
+    private String describe() {
+        return machines.stream()
+                .map(machine -> machine.name + "=" + (machine.life == null ? "off" : machine.life.waiting()))
+                .toList()
+                .toString();
+    }
+
+    private boolean needsOperator(ManagedMachine machine) {
+        Waiting waiting = machine.life == null ? null : machine.life.waiting();
+        return waiting != null
+                && Set.of(
+                                Waiting.Reason.NO_QUORUM,
+                                Waiting.Reason.UNUSABLE_DATA,
+                                Waiting.Reason.SEVERAL_CLUSTERS,
+                                Waiting.Reason.RESTORE)
+                        .contains(waiting.reason());
+    }
+
+    /** Does what the members' messages say. */
+    private void intervene() {
+        trace.add(0, "OPERATOR", describe());
+        ManagedLife leader = running().stream()
+                .filter(life -> life.status().getLeader() && life.serves())
+                .findFirst()
+                .orElse(null);
+        require(
+                !faults.gentle || (leader != null && faults.mayHaveStaleMembers),
+                "an operator is needed: " + describe());
+        if (leader != null) {
+            for (ManagedMachine machine : machines) {
+                if (needsOperator(machine)) {
+                    require(!wasWantedThroughout(machine) || !faults.gentle, "a member is left out: " + describe());
+                    wipe(machine);
+                }
+            }
+            return;
+        }
+        ManagedLife survivor = running().stream()
+                .filter(life -> life.machine.number < size
+                        && life.serves()
+                        && checks.current != null
+                        && life.machine.identity.clusterId() == checks.current.id)
+                .max(Comparator.comparingLong(life -> life.status().getAppliedIndex()))
+                .orElse(null);
+        String id = "operator-" + ++decisions;
+        for (ManagedMachine machine : machines) {
+            machine.off |= machine.number >= size;
+            if (survivor != null) {
+                ClusterGoal.ContinueFrom setting = new ClusterGoal.ContinueFrom(id, survivor.machine.name);
+                configure(machine, goal -> new ClusterGoal(goal.members(), true, true, goal.restore(), setting));
+                if (machine == survivor.machine && faults.hasRotted) {
+                    machine.dropsDamagedRows = true;
+                    died(machine, false, "restarts with --drop-damaged-rows");
+                }
+            } else if (store.keys != null) {
+                ClusterGoal.Restore setting = new ClusterGoal.Restore(id, null, 0, "");
+                configure(machine, goal -> new ClusterGoal(goal.members(), true, true, setting, goal.continueFrom()));
+            } else {
+                wipe(machine);
+            }
+            if (machine.off) {
+                machine.die(false);
+            }
+        }
+    }
+
+    private void wipe(ManagedMachine machine) {
+        died(machine, true, "is emptied by the operator");
+        lastCopies.destroy(machine::wipe);
+    }
+
+    private void verify() {
+        RangeRequest all = RangeRequest.newBuilder()
+                .setKey(ByteString.copyFromUtf8("k"))
+                .setRangeEnd(ByteString.copyFromUtf8("l"))
+                .build();
+        for (ManagedMachine machine : machines.subList(0, size)) {
+            Set<String> expected = Set.copyOf(checks.current.keys);
+            List<RangeResponse> responses = new ArrayList<>();
+            for (int attempt = 0; responses.isEmpty(); attempt++) {
+                require(attempt < 100, machine.name + " serves no read");
+                ManagedLife life = machine.life;
+                if (life != null && life.serves()) {
+                    life.run("range", () -> life.member
+                            .kv()
+                            .range(INTERNAL, all, ResponseCallback.ignore().then(responses::add)));
+                }
+                runFor(SECOND / 5);
+            }
+            Set<String> lost = new HashSet<>(expected);
+            responses.get(0).getKvsList().forEach(row -> lost.remove(keyOf(row)));
+            require(lost.isEmpty(), machine.name + " has lost acknowledged writes: " + lost);
+        }
+    }
+
+    private static String keyOf(ByteString row) {
+        try {
+            return KeyValue.parseFrom(row).getKey().toStringUtf8();
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+}

@@ -1,0 +1,128 @@
+package io.garboard.simulation;
+
+import io.garboard.core.datadir.Name;
+import io.garboard.core.member.MemberDriver;
+import io.garboard.core.raft.LogPosition;
+import io.garboard.core.raft.RaftPosition;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+
+/**
+ * Sets a member's WAL volume, its data volume or both back to an earlier copy.
+ *
+ * <p>A member cannot notice that its WAL was rolled back unless its engine is ahead, and then Raft's premise is broken. That
+ * documented limit is respected: such a rollback waits until every other member has all that this one had promised.
+ */
+final class Rollbacks {
+
+    private static final long MILLI = 1_000_000L;
+
+    private record Copy(
+            Map<Path, SimulatedFile> wal, long lastIndex, Map<Path, SimulatedFile> data, SimulatedSite.Copy engines) {}
+
+    private final Simulation simulation;
+    private final SplittableRandom random;
+
+    int ofEngines;
+    int ofWalsBehindTheEngine;
+    int unnoticed;
+
+    Rollbacks(Simulation simulation, SplittableRandom random) {
+        this.simulation = simulation;
+        this.random = random;
+    }
+
+    /** Copies the member's volumes now, and puts them back later. */
+    void begin(SimulatedMember member) {
+        whenWhole(member, () -> copy(member));
+    }
+
+    private void copy(SimulatedMember member) {
+        MemberLife life = member.life;
+        if (life == null) {
+            return;
+        }
+        Copy copy = new Copy(
+                member.disk.copy(MemberLife.WAL),
+                life.node().log().lastIndex(),
+                member.disk.copy(MemberLife.DATA),
+                member.site.copy());
+        simulation.schedule.after(random.nextLong(1500 * MILLI), () -> whenWhole(member, () -> rollBack(member, copy)));
+    }
+
+    /** One disk fault at a time: what a majority has lost is lost. */
+    private void whenWhole(SimulatedMember member, Runnable action) {
+        if (!simulation.faultsGoOn() || member.wiped) {
+            return;
+        }
+        if (member.mend == null && simulation.isWhole()) {
+            action.run();
+        } else {
+            simulation.schedule.after(100 * MILLI, () -> whenWhole(member, action));
+        }
+    }
+
+    private void rollBack(SimulatedMember member, Copy copy) {
+        MemberLife life = member.life;
+        if (life == null) {
+            return;
+        }
+        int kind = random.nextInt(3);
+        boolean isEngineAhead = MemberDriver.storage(life.local()).durableIndex() > copy.lastIndex()
+                && !member.disk.files().containsKey(member.dir.path(Name.INSTALL));
+        RaftPosition promised = life.node().node().position();
+        List<Long> voters = simulation.voters();
+        simulation.died(member, true, "the machine stops, to be rolled back");
+        if (kind == 0) {
+            restoreData(member, copy);
+            ofEngines++;
+        } else if (kind == 1 && isEngineAhead) {
+            restoreWal(member, copy);
+            ofWalsBehindTheEngine++;
+        } else {
+            member.off = true;
+            simulation.schedule.after(random.nextLong(1500 * MILLI), () -> {
+                if (simulation.faultsGoOn() && voters.stream().allMatch(id -> id == member.id || has(id, promised))) {
+                    restoreWal(member, copy);
+                    simulation.invariants.votesForgotten(member.id);
+                    if (kind == 2) {
+                        restoreData(member, copy);
+                    }
+                    unnoticed++;
+                }
+                member.off = false;
+                simulation.start(member);
+            });
+        }
+    }
+
+    /** Whether a member has fsynced an entry of that term, and a log that is at least as up to date. */
+    private boolean has(long memberId, RaftPosition promised) {
+        MemberLife life = simulation.lifeOf(memberId);
+        if (life == null || !life.node().log().hardState().missing().equals(LogPosition.START)) {
+            return false;
+        }
+        long fsynced = life.node().node().status().lastIndex();
+        if (fsynced != life.node().log().lastIndex() || life.fsyncEndsNanos >= simulation.schedule.nowNanos()) {
+            return false;
+        }
+        LogPosition end = new LogPosition(fsynced, life.node().log().term(fsynced));
+        return end.term() >= promised.term() && !end.isBefore(promised.logEnd());
+    }
+
+    private void restoreWal(SimulatedMember member, Copy copy) {
+        simulation.trace.add(member.id, "FAULT", "its WAL is rolled back to entry " + copy.lastIndex());
+        member.damaged = true;
+        member.disk.restore(MemberLife.WAL, copy.wal());
+        simulation.invariants.forgotten(member.id);
+    }
+
+    private void restoreData(SimulatedMember member, Copy copy) {
+        simulation.trace.add(member.id, "FAULT", "its engine is rolled back");
+        member.damaged = true;
+        member.disk.restore(MemberLife.DATA, copy.data());
+        member.site.restore(copy.engines());
+    }
+}

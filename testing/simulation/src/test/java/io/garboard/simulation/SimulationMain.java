@@ -1,0 +1,57 @@
+package io.garboard.simulation;
+
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/** Runs seeds from the command line: {@code bin/simulate --seeds N [--seed S] [--seconds T] [--trace]}. */
+public final class SimulationMain {
+
+    /** So many runs must have got to everything that is counted. */
+    private static final int MANY = 200;
+
+    private SimulationMain() {}
+
+    public static void main(String[] arguments) {
+        long first = 1;
+        int count = 1;
+        int threads = Runtime.getRuntime().availableProcessors();
+        long runNanos = 0;
+        boolean traced = false;
+        boolean selfManaged = false;
+        for (int i = 0; i < arguments.length; i++) {
+            switch (arguments[i]) {
+                case "--seed" -> first = Long.parseLong(arguments[++i]);
+                case "--seeds" -> count = Integer.parseInt(arguments[++i]);
+                case "--threads" -> threads = Integer.parseInt(arguments[++i]);
+                case "--seconds" -> runNanos = TimeUnit.SECONDS.toNanos(Long.parseLong(arguments[++i]));
+                case "--trace" -> traced = true;
+                case "--self-managed" -> selfManaged = true;
+                default -> throw new IllegalArgumentException("unknown: " + arguments[i]);
+            }
+        }
+        long start = System.nanoTime();
+        if (selfManaged) {
+            System.exit(selfManaged(first, count, traced));
+        }
+        Tally tally = new Tally();
+        List<String> failures = Seeds.run(first, count, runNanos, traced ? 1 : threads, traced, tally);
+        failures.forEach(System.out::println);
+        System.out.printf(
+                "%d seeds from %d on, %d failed, %.1f s%n",
+                count, first, failures.size(), (System.nanoTime() - start) / 1e9);
+        System.out.println(tally);
+        boolean idle = count >= MANY && !tally.isFull();
+        if (idle) {
+            System.out.println("some of this never happened, so nothing is said about it");
+        }
+        System.exit(failures.isEmpty() && !idle ? 0 : 1);
+    }
+
+    private static int selfManaged(long first, int count, boolean traced) {
+        ManagedSeeds seeds = new ManagedSeeds();
+        List<String> failures = seeds.run(first, count, traced);
+        failures.forEach(System.out::println);
+        System.out.printf("%d seeds from %d on, %d failed%n%s%n", count, first, failures.size(), seeds.counts);
+        return failures.isEmpty() ? 0 : 1;
+    }
+}
