@@ -197,7 +197,7 @@ final class InspectCommand implements Callable<Integer> {
         if (step instanceof Step.Start start) {
             if (!state.hasWal()) {
                 return state.engine() == DirState.Engine.ABSENT
-                        ? "founds or joins a cluster, as --initial-cluster-state says"
+                        ? "bootstraps or joins a cluster, as --initial-cluster-state says"
                         : "fails unless the backend is empty, because there is no WAL in "
                                 + state.dir().wal() + ": check --wal-dir";
             }
@@ -219,7 +219,7 @@ final class InspectCommand implements Callable<Integer> {
         } else if (step instanceof Step.Refuse refuse) {
             return "fails: " + refuse.reason();
         }
-        return "asks the other members and the backup store, because there is no usable data; then founds, joins, restores or waits";
+        return "asks the other members and the backup store, because there is no usable data; then bootstraps, joins, restores or waits";
     }
 
     private static String label(Enum<?> value) {

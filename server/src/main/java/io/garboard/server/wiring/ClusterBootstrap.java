@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 
 /** Gives the {@code --initial-cluster*} flags to {@link Bootstrap}, with etcd's ids and error texts. */
 public final class ClusterBootstrap implements Bootstrap.InitialFlags {
@@ -97,7 +98,11 @@ public final class ClusterBootstrap implements Bootstrap.InitialFlags {
         List<String> existing = remote.members().stream()
                 .map(member -> Long.toHexString(member.id()) + "=" + String.join(",", member.peerUrls()))
                 .toList();
+        boolean hasRun = remote.members().stream()
+                .anyMatch(member -> member.isStarted()
+                        && Set.copyOf(member.peerUrls()).equals(Set.copyOf(cluster.advertisedPeerUrls())));
         return new IOException("error validating peerURLs: " + reason + " (the cluster has " + existing
-                + ", --initial-cluster names " + cluster.members().keySet() + ")");
+                + ", --initial-cluster names " + cluster.members().keySet() + ")"
+                + (hasRun ? ". A member has run at this peer URL." + Bootstrap.REJOIN : ""));
     }
 }

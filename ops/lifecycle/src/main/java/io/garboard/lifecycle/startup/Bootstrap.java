@@ -15,6 +15,8 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,7 +33,8 @@ public final class Bootstrap {
     private static final long PROBE_MILLIS = 1_000;
     private static final long JOIN_MILLIS = 10_000;
 
-    private static final String REJOIN =
+    /** What a member must do that has lost its data. */
+    public static final String REJOIN =
             " It had data in this cluster once and has none now, and rejoining under its old ID"
                     + " could lose committed writes. Remove it (etcdctl member remove), add it again (etcdctl member add), and start it"
                     + " with an empty data directory and --initial-cluster-state=existing.";
@@ -141,9 +144,19 @@ public final class Bootstrap {
         Result founding = flags.founding();
         long memberId = founding.identity().memberId();
         Exclusion.check(wal, memberId);
+        Set<String> ownUrls = founding.settings().founders().stream()
+                .filter(founder -> founder.id() == memberId)
+                .flatMap(founder -> founder.peerUrls().stream())
+                .collect(Collectors.toSet());
         for (ClusterMember member : runningMembers()) {
             if (member.id() == memberId && !member.clientUrls().isEmpty()) {
                 throw lostData(memberId, "has already been bootstrapped.");
+            } else if (member.isStarted() && Set.copyOf(member.peerUrls()).equals(ownUrls)) {
+                // After an import or a replacement, the flags no longer give its id. Nothing is recorded: that cluster
+                // may be on its way out.
+                throw new IOException("member " + Long.toHexString(member.id())
+                        + " has already been bootstrapped at this peer URL." + REJOIN
+                        + " To bootstrap a new cluster instead, first stop every member of the old one.");
             }
         }
         if (founding.settings().founders().size() == 1 && !rules.forceNew()) {

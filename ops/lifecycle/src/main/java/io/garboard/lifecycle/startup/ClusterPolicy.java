@@ -329,6 +329,9 @@ record ClusterPolicy(
         if (mayElect && peers().reachesMajority(own.getClusterId(), goal.majority())) {
             return new Start(false);
         }
+        List<ManagedStatus> rivals =
+                peers().where(peer -> peer.getLeader() && peer.getClusterId() != own.getClusterId());
+        Waiting split = rivals.isEmpty() ? null : Waiting.severalClusters("this member and " + names(rivals));
         String source = source(setting);
         if (source.equals(own.getName())) {
             // The others found the setting unnecessary when they had a quorum.
@@ -340,13 +343,21 @@ record ClusterPolicy(
             // Members that run may be about to elect a leader, and would then serve beside this one.
             return outside.quiet() && cluster.stream().noneMatch(peer -> peer.getState() == State.RUNNING)
                     ? new Start(true)
-                    : hold(new Waiting(
-                                    Reason.CONTINUE_FROM, "the cluster continues from this member once no other runs")
-                            .then(Action.RESTART_WITH_SETTING));
+                    : hold(
+                            split != null
+                                    ? split
+                                    : new Waiting(
+                                                    Reason.CONTINUE_FROM,
+                                                    "the cluster continues from this member once no other runs")
+                                            .then(Action.RESTART_WITH_SETTING));
         }
-        return hold(new Waiting(
-                        Reason.CONTINUE_FROM, "the cluster is to continue from " + source + ", which does not lead yet")
-                .then(Action.RESTART_WITH_SETTING));
+        return hold(
+                split != null
+                        ? split
+                        : new Waiting(
+                                        Reason.CONTINUE_FROM,
+                                        "the cluster is to continue from " + source + ", which does not lead yet")
+                                .then(Action.RESTART_WITH_SETTING));
     }
 
     /** A member is passed over only if it reports that it has no data, so that two never choose themselves. */
