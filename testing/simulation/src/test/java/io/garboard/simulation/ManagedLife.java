@@ -1,53 +1,40 @@
 package io.garboard.simulation;
 
-import io.garboard.core.apply.ApplyConfig;
-import io.garboard.core.auth.PlainPasswords;
 import io.garboard.core.compaction.AutoCompaction;
-import io.garboard.core.lease.LessorConfig;
 import io.garboard.core.member.RaftMember;
 import io.garboard.core.member.bootstrap.MemberStorage;
-import io.garboard.core.member.state.ClusterSettings;
 import io.garboard.core.member.state.MemberConfig;
 import io.garboard.core.member.state.MemberEnvironment;
 import io.garboard.core.member.state.MemberObservers;
 import io.garboard.core.membership.CommandFormat;
-import io.garboard.core.node.NodeConfig;
 import io.garboard.core.node.NodeDriver;
 import io.garboard.core.peer.Survey;
 import io.garboard.core.peer.wire.ManagedStatus;
-import io.garboard.core.quota.SpaceConfig;
-import io.garboard.core.storage.BufferLimits;
-import io.garboard.core.wal.WalIdentity;
 import io.garboard.core.wal.WalOptions;
-import io.garboard.core.watch.WatchConfig;
-import io.garboard.lifecycle.selfmanaged.ClusterGoal;
 import io.garboard.lifecycle.selfmanaged.Reconciler;
 import io.garboard.lifecycle.selfmanaged.Waiting;
-import io.garboard.lifecycle.startup.ManagedStartup;
 import io.garboard.lifecycle.startup.StartEnvironment;
-import io.garboard.lifecycle.startup.Startup;
-import io.garboard.lifecycle.startup.TestHost;
+import io.garboard.lifecycle.startup.Waiter;
 import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.function.Supplier;
 
-/** One process of a self-managed member, wired as the server wires it. */
-final class ManagedLife implements SimulatedThreads.Planner {
+/** One process of a member, wired as the server wires it. */
+abstract class ManagedLife implements SimulatedThreads.Planner {
 
     static final WalOptions WAL_OPTIONS = new WalOptions(4096, 4096, 4 << 10, true);
 
     private static final long MILLI = 1_000_000;
     private static final long TICK = Reconciler.TICK_MILLIS * MILLI;
+    private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
 
     interface Task {
         void run() throws IOException;
     }
 
-    private static final class Exit extends Error {
+    static final class Exit extends Error {
         private static final long serialVersionUID = 1L;
 
         Exit(String reason, Throwable cause) {
@@ -60,116 +47,95 @@ final class ManagedLife implements SimulatedThreads.Planner {
     RaftMember member;
     Reconciler reconciler;
 
-    private final ManagedSimulation simulation;
+    /** What answers on the peer port while the member does not run. */
+    Waiter<?> waiter;
 
-    private final Supplier<ClusterGoal> goals;
-    private Startup local;
-    private ManagedStartup startup;
+    private final ManagedWorld simulation;
     private NodeDriver node;
-    private boolean ended;
+    boolean ended;
+    boolean isRunning;
     private boolean loopsPlanned;
-    private String exitReason;
+    String exitReason;
 
-    ManagedLife(ManagedSimulation simulation, ManagedMachine machine) {
+    ManagedLife(ManagedWorld simulation, ManagedMachine machine) {
         this.simulation = simulation;
         this.machine = machine;
         this.network = new ManagedNetwork(simulation, this);
-
-        ClusterGoal flags = machine.goal;
-        this.goals = simulation.followsFile ? () -> machine.goal : () -> flags;
     }
 
     void begin() {
-        run("start", () -> {
-            local = new TestHost(machine.dir, machine.site)
-                    .startup(ClusterSettings.found(List.of()), machine.name, machine.dropsDamagedRows, goals.get());
-            local.prepare();
-            startup = new ManagedStartup(
-                    local,
-                    goals,
-                    simulation.store.of(machine),
-                    new StartEnvironment(
-                            simulation.schedule::nowNanos,
-                            () -> Instant.EPOCH,
-                            new RandomAdapter(machine.random.split()),
-                            Runnable::run));
-            proceed(startup.next(null));
-        });
+        run("start", this::boot);
     }
 
-    private void proceed(Startup.Plan plan) throws IOException {
-        if (plan != null && start(plan)) {
+    abstract void boot() throws IOException;
+
+    /** Whether a fault of this run explains it. */
+    abstract boolean isExplained(Throwable failure);
+
+    /** A member of another cluster has called. */
+    void turnedAway() {}
+
+    /** The member has learned that it must leave its cluster. */
+    void removed(String reason) throws IOException {
+        Reconciler.recordRemoval(machine.dir);
+        exitReason = reason;
+    }
+
+    /** Takes what a waiter has returned. */
+    interface Then<T> {
+        void accept(T result) throws IOException;
+    }
+
+    /** As the server's waiting loop. */
+    <T> void await(Waiter<T> awaited, Then<T> then) throws IOException {
+        waiter = awaited;
+        proceed(awaited, awaited.next(null), then);
+    }
+
+    private <T> void proceed(Waiter<T> awaited, T result, Then<T> then) throws IOException {
+        if (result != null) {
+            then.accept(result);
             return;
         }
         plan(
                 TICK,
                 "wait",
-                () -> network.survey(startup.targets(), survey -> {
-                    simulation.faults.beforeStep(machine);
-                    Startup.Plan next = startup.next(survey);
+                () -> network.survey(awaited.targets(), survey -> {
+                    simulation.beforeStep(machine);
+                    T next = awaited.next(survey);
                     machine.noticeReplacement();
-                    simulation.note(machine, startup.waiting());
+                    simulation.note(machine, awaited.waiting());
                     if (next == null) {
                         machine.disk.cancelCrash();
                     }
-                    proceed(next);
+                    proceed(awaited, next, then);
                 }));
     }
 
-    private boolean start(Startup.Plan plan) throws IOException {
-        WalIdentity identity = plan.identity();
-        try {
-            MemberStorage storage = local.open(plan);
-            if (!plan.settings().founders().isEmpty()) {
-                simulation.checks.founded(machine, identity.clusterId());
-            }
-            member = RaftMember.start(
-                    config(identity, plan.settings()),
-                    environment(),
-                    storage,
-                    AutoCompaction.off(),
-                    MemberObservers.NONE,
-                    (reason, cause) -> {
-                        throw new Exit(reason, cause);
-                    });
-        } catch (IOException | StorageException e) {
-            if (!local.recovers(e)) {
-                throw new Exit("cannot start: " + e, e);
-            }
-            Startup.Plan next = startup.next(null);
-            return next != null && start(next);
-        }
-        if (plan.settings().forceNew()) {
-            simulation.checks.forced(machine, identity.clusterId());
-        }
-        reconciler = startup.started(member.membership(), reason -> exitReason = reason);
-        machine.identity = identity;
-        simulation.checks.started(machine, plan);
-        tickLoops();
-        reconcile();
-        return true;
+    void startMember(MemberConfig config, MemberStorage storage) throws IOException, StorageException {
+        member = RaftMember.start(
+                config, environment(), storage, AutoCompaction.off(), MemberObservers.NONE, (reason, cause) -> {
+                    throw new Exit(reason, cause);
+                });
     }
 
-    private MemberConfig config(WalIdentity identity, ClusterSettings settings) {
-        return new MemberConfig(
-                machine.name,
-                List.of("https://" + machine.name + ":2379"),
-                settings,
-                machine.dir.wal(),
-                true,
-                -1,
-                1,
-                64 << 20,
-                Duration.ofMinutes(10),
-                NodeConfig.of(identity.clusterId(), identity.memberId())
-                        .withTimes(100, 1000)
-                        .withRetention(40, 20, 1 << 20),
-                LessorConfig.of(1000),
-                WatchConfig.DEFAULT,
-                new BufferLimits(50, 1L << 20, 2),
-                ApplyConfig.DEFAULT,
-                SpaceConfig.DEFAULT,
-                PlainPasswords.CONFIG);
+    /** @param running null unless the member is self-managed */
+    void runMember(Reconciler running) throws IOException {
+        reconciler = running;
+        isRunning = true;
+        tickLoops();
+        if (running != null) {
+            reconcile();
+        }
+    }
+
+    StartEnvironment startEnvironment() {
+        return new StartEnvironment(
+                simulation.schedule::nowNanos, this::now, new RandomAdapter(machine.random.split()), Runnable::run);
+    }
+
+    Instant now() {
+        return START.plusNanos(simulation.schedule.nowNanos());
     }
 
     private MemberEnvironment environment() {
@@ -186,11 +152,10 @@ final class ManagedLife implements SimulatedThreads.Planner {
                 network,
                 reason -> {
                     try {
-                        Reconciler.recordRemoval(machine.dir);
+                        removed(reason);
                     } catch (IOException e) {
                         throw new UncheckedIOException(e);
                     }
-                    exitReason = reason;
                 },
                 CommandFormat.CURRENT);
     }
@@ -211,15 +176,15 @@ final class ManagedLife implements SimulatedThreads.Planner {
 
     /** What its peer port answers; null while that is closed. */
     ManagedStatus status() {
-        return reconciler != null ? reconciler.status() : member == null && startup != null ? startup.status() : null;
+        return reconciler != null ? reconciler.status() : member == null && waiter != null ? waiter.status() : null;
     }
 
     Waiting waiting() {
-        return reconciler != null ? reconciler.waiting() : startup == null ? null : startup.waiting();
+        return reconciler != null ? reconciler.waiting() : waiter == null ? null : waiter.waiting();
     }
 
     List<String> joinRequest() {
-        return member == null ? startup.joinRequest() : List.of();
+        return member == null && waiter != null ? waiter.joinRequest() : List.of();
     }
 
     boolean serves() {
@@ -228,8 +193,8 @@ final class ManagedLife implements SimulatedThreads.Planner {
 
     /** A running member has called. */
     void contacted(List<String> urls) {
-        if (startup != null) {
-            startup.contacted(urls);
+        if (waiter != null) {
+            waiter.contacted(urls);
         }
     }
 
@@ -269,9 +234,11 @@ final class ManagedLife implements SimulatedThreads.Planner {
         }
         try {
             task.run();
-            if (exitReason != null) {
+            if (ended) {
+                return;
+            } else if (exitReason != null) {
                 simulation.died(machine, false, "exits: " + exitReason);
-            } else if (reconciler != null && !loopsPlanned && (node.raftHasWork() || node.applyHasWork())) {
+            } else if (isRunning && !loopsPlanned && (node.raftHasWork() || node.applyHasWork())) {
                 loopsPlanned = true;
                 plan(1_000 + machine.random.nextLong(40_000), "loops", () -> {
                     loopsPlanned = false;
@@ -279,11 +246,17 @@ final class ManagedLife implements SimulatedThreads.Planner {
                 });
             }
         } catch (SimulatedCrash e) {
-            simulation.count("crashes in " + (reconciler == null ? "startup" : "a running member"));
+            simulation.count("crashes in " + (isRunning ? "a running member" : "startup"));
             simulation.died(machine, true, "crashed in " + what);
         } catch (Exit | IOException | RuntimeException e) {
-            boolean isDamage = e.getCause() instanceof StorageException cause && cause.isDamage();
-            if (!SimulatedDisk.Failure.isIn(e) && !(isDamage && simulation.faults.hasRotted)) {
+            if (ended) {
+                // It has died while this task was blocked.
+                return;
+            } else if (e.getCause() instanceof SimulatedCrash) {
+                // On the thread that loads a restored backend.
+                simulation.died(machine, true, "crashed in " + what);
+                return;
+            } else if (!isExplained(e)) {
                 throw new Violation(machine.name + " failed in " + what + ": " + e, e);
             }
             simulation.died(machine, false, "halts: " + e.getMessage());

@@ -18,7 +18,7 @@ final class ManagedMachine {
 
     final int number;
     final String name;
-    final List<String> urls;
+    List<String> urls;
     final SplittableRandom random;
     final SimulatedDisk disk;
     final DataDir dir;
@@ -27,6 +27,9 @@ final class ManagedMachine {
     ClusterGoal goal;
     ManagedLife life;
     boolean off = true;
+
+    /** Whether its peer certificate is of another CA than the others'. */
+    boolean hasWrongCa;
     /** Of the intact data on its disk; null if there is none. */
     WalIdentity identity;
     /** Whether its disk has data, intact or not, on which it has served clients. */
@@ -42,12 +45,16 @@ final class ManagedMachine {
     boolean isRebuilt;
 
     ManagedMachine(int number, SplittableRandom random) {
+        this(number, random, "m" + (number + 1), Path.of("/data"), number % 2 == 0 ? null : Path.of("/wal"));
+    }
+
+    ManagedMachine(int number, SplittableRandom random, String host, Path root, Path wal) {
         this.number = number;
         this.name = "m" + (number + 1);
-        this.urls = List.of("https://" + name + ":2380");
+        this.urls = List.of("https://" + host + ":2380");
         this.random = random;
         this.disk = new SimulatedDisk(random.split());
-        this.dir = DataDir.of(disk, Path.of("/data"), number % 2 == 0 ? null : Path.of("/wal"));
+        this.dir = DataDir.of(disk, root, wal);
         this.site = new SimulatedSite(disk, dir);
     }
 

@@ -1,7 +1,10 @@
 package io.garboard.simulation;
 
+import io.garboard.core.cluster.ClusterMember;
+import io.garboard.core.cluster.LinkError;
 import io.garboard.core.peer.PeerAddress;
 import io.garboard.core.peer.PeerCallback;
+import io.garboard.core.peer.PeerDirectory;
 import io.garboard.core.peer.PeerFailure;
 import io.garboard.core.peer.PeerHandler;
 import io.garboard.core.peer.PeerNetwork;
@@ -13,26 +16,36 @@ import io.garboard.core.peer.wire.ManagedStatus;
 import io.garboard.core.peer.wire.PeerRequest;
 import io.garboard.core.peer.wire.PeerResponse;
 import io.garboard.core.raft.Message;
+import io.garboard.lifecycle.startup.EtcdImport;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /** One process's end of the network. As on a real one, it reaches members by URL, and finds whoever runs there now. */
 final class ManagedNetwork implements PeerNetwork {
 
     private static final long MILLI = 1_000_000;
 
-    private final ManagedSimulation simulation;
+    private final ManagedWorld simulation;
     private final ManagedLife life;
     List<PeerAddress> addresses = List.of();
     PeerHandler handler;
     private long startedNanos;
 
-    ManagedNetwork(ManagedSimulation simulation, ManagedLife life) {
+    /** The addresses that callers have announced, because the member list has another. */
+    private final Map<Long, List<String>> movedTo = new HashMap<>();
+
+    /** The peer URLs in {@code --initial-cluster}. */
+    Set<String> initialCluster = Set.of();
+
+    ManagedNetwork(ManagedWorld simulation, ManagedLife life) {
         this.simulation = simulation;
         this.life = life;
     }
@@ -47,33 +60,93 @@ final class ManagedNetwork implements PeerNetwork {
                 if (other != null && life.member != null) {
                     other.contacted(List.of());
                 }
-                if (other != null
-                        && other.reconciler != null
-                        && !life.joinRequest().isEmpty()) {
+                if (other != null && other.isRunning && !life.joinRequest().isEmpty()) {
                     other.network.handler.joinRequested(life.joinRequest());
                 }
-                if (other != null && other.status() != null) {
-                    answers.put(urls, other.status());
+                ManagedStatus answer = other == null ? null : answerOf(other);
+                if (answer != null) {
+                    answers.put(urls, answer);
                 }
             });
         }
         life.plan(nanos, "surveyed", () -> {
             Map<List<String>, ManagedStatus> ordered = new LinkedHashMap<>();
             targets.stream().filter(answers::containsKey).forEach(urls -> ordered.put(urls, answers.get(urls)));
-            done.accept(new Survey(ordered, Map.of()));
+            done.accept(new Survey(ordered, Map.of(), targets.stream().anyMatch(this::failsTls)));
         });
     }
 
+    /** A member with etcd's data asks another path, which every running member answers. */
+    private ManagedStatus answerOf(ManagedLife other) {
+        boolean imports = life.waiter instanceof EtcdImport;
+        return imports && other.isRunning
+                ? other.network
+                        .handler
+                        .importStatus()
+                        .setClusterId(other.member.header().getClusterId())
+                        .setMemberId(other.network.id())
+                        .build()
+                : other.status();
+    }
+
+    /** The process that listens there, if a packet reaches it. */
+    private ManagedLife listening(String url) {
+        ManagedMachine other = simulation.machineAt(List.of(url));
+        return other == null || simulation.isCut(life.machine, other) ? null : other.life;
+    }
+
+    private boolean failsTls(List<String> urls) {
+        ManagedLife other = listening(urls.get(0));
+        return other != null && other.machine.hasWrongCa != life.machine.hasWrongCa;
+    }
+
     private ManagedLife reached(List<String> urls) {
-        ManagedMachine other = simulation.machineAt(urls.subList(0, 1));
-        return simulation.isCut(life.machine, other) ? null : other.life;
+        ManagedLife other = listening(urls.get(0));
+        return other != null && other.machine.hasWrongCa == life.machine.hasWrongCa ? other : null;
+    }
+
+    @Override
+    public PeerDirectory directory() {
+        return (peerUrls, timeoutMillisEach) -> {
+            for (String url : peerUrls) {
+                ManagedLife other = reached(List.of(url));
+                if (other != null && other.isRunning) {
+                    PeerHandler asked = other.network.handler;
+                    return new PeerDirectory.RemoteCluster(
+                            other.member.header().getClusterId(), asked.clusterMembers(), asked.progress());
+                }
+            }
+            throw new IOException("no member answered");
+        };
+    }
+
+    @Override
+    public Optional<LinkError> linkError(long memberId) {
+        return addresses.stream()
+                .filter(address -> address.memberId() == memberId && peer(memberId) == null)
+                .findFirst()
+                .map(address -> new LinkError(
+                        failsTls(address.peerUrls()) ? LinkError.Kind.TLS : LinkError.Kind.OTHER, "no connection"));
     }
 
     private boolean isPeer(ManagedLife other) {
         return other != null
                 && other.member != null
                 && life.member != null
-                && other.member.header().getClusterId() == life.member.header().getClusterId();
+                && other.member.header().getClusterId() == life.member.header().getClusterId()
+                && !other.network.handler.origin().conflictsWith(handler.origin());
+    }
+
+    /** Whether the receiver turns this member away, because it has run before and has no history. */
+    private boolean isLostTo(ManagedNetwork receiver) {
+        return !handler.hasHistory() && receiver.handler.isStarted(id());
+    }
+
+    private List<String> urlsOf(PeerAddress address) {
+        List<String> moved = movedTo.get(address.memberId());
+        return moved == null
+                ? address.peerUrls()
+                : Stream.concat(address.peerUrls().stream(), moved.stream()).toList();
     }
 
     private long id() {
@@ -83,9 +156,15 @@ final class ManagedNetwork implements PeerNetwork {
     /** Null unless the handshake with that member succeeds. */
     private ManagedLife peer(long memberId) {
         for (PeerAddress address : addresses) {
-            ManagedLife other = address.memberId() == memberId ? reached(address.peerUrls()) : null;
-            if (isPeer(other) && other.network.id() == memberId && !other.network.handler.isRemoved(id())) {
-                return other;
+            for (String url : address.memberId() == memberId ? urlsOf(address) : List.<String>of()) {
+                ManagedLife other = reached(List.of(url));
+                if (isPeer(other)
+                        && other.network.id() == memberId
+                        && !other.network.handler.isRemoved(id())
+                        && !isLostTo(other.network)
+                        && !other.network.isLostTo(this)) {
+                    return other;
+                }
             }
         }
         return null;
@@ -100,21 +179,57 @@ final class ManagedNetwork implements PeerNetwork {
 
     private void dial() {
         for (PeerAddress address : addresses) {
-            ManagedLife other = reached(address.peerUrls());
-            if (other != null) {
-                other.contacted(life.machine.urls);
-            }
-            if (other != null && other.reconciler != null) {
-                String authority = address.peerUrls().get(0).substring("https://".length());
-                other.network.handler.calledAsMember(authority, handler.misses(address.memberId()));
-            }
-            if (isPeer(other) && other.network.handler.isRemoved(id()) && !other.network.handler.isForcedOut(id())) {
-                handler.removed(address.memberId());
-            } else if (peer(address.memberId()) != null) {
-                other.network.handler.introduced(new PeerAddress(id(), life.machine.urls));
+            for (String url : urlsOf(address)) {
+                ManagedLife other = reached(List.of(url));
+                if (other != null) {
+                    other.contacted(listedUrls(id()).isEmpty() ? life.machine.urls : listedUrls(id()));
+                }
+                if (other != null && other.isRunning) {
+                    handshake(address.memberId(), url, other);
+                }
             }
         }
         life.plan(1_000 * MILLI, "dial", this::dial);
+    }
+
+    private List<String> listedUrls(long memberId) {
+        return handler.clusterMembers().stream()
+                .filter(member -> member.id() == memberId)
+                .findFirst()
+                .map(ClusterMember::peerUrls)
+                .orElse(List.of());
+    }
+
+    /** The rules of the proxy's {@code Handshake}. */
+    private void handshake(long memberId, String url, ManagedLife other) {
+        PeerHandler receiver = other.network.handler;
+        receiver.calledAsMember(
+                url.substring("https://".length()), listedUrls(memberId).contains(url) && handler.misses(memberId));
+        if (!isPeer(other) || receiver.isForcedOut(id())) {
+            other.turnedAway();
+        } else if (receiver.isRemoved(id())) {
+            handler.removed(memberId);
+        } else if (other.network.id() == memberId && isLostTo(other.network)) {
+            handler.lostHistory(memberId);
+        } else if (other.network.id() == memberId) {
+            receiver.introduced(new PeerAddress(id(), life.machine.urls));
+            if (!listedUrls(id()).isEmpty() && !listedUrls(id()).equals(life.machine.urls)) {
+                other.network.follow(id(), life.machine.urls);
+            }
+        }
+    }
+
+    /** The rule of the proxy's {@code PeerLink} for a member that has moved. */
+    private void follow(long memberId, List<String> urls) {
+        List<ClusterMember> voters = handler.clusterMembers().stream()
+                .filter(member -> !member.learner())
+                .toList();
+        long reached = voters.stream()
+                .filter(voter -> voter.id() == id() || (voter.id() != memberId && peer(voter.id()) != null))
+                .count();
+        if (initialCluster.containsAll(urls) || reached > voters.size() / 2) {
+            movedTo.put(memberId, urls);
+        }
     }
 
     @Override

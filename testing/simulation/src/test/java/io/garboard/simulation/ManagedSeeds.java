@@ -1,20 +1,39 @@
 package io.garboard.simulation;
 
+import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiFunction;
 import java.util.stream.LongStream;
 
-/** Runs seeds of {@link ManagedSimulation}, for {@code bin/simulate --self-managed}. */
+/** Runs seeds of {@link ManagedSimulation} or {@link OperatorSimulation}. */
 final class ManagedSeeds {
 
     private static final int PROGRESS_SEEDS = 200;
 
     /** What the runs went through. */
     final Map<String, Integer> counts = new ConcurrentSkipListMap<>();
+
+    private final BiFunction<Long, PrintStream, ManagedWorld> worlds;
+    private final String option;
+
+    /** @param option of {@code bin/simulate}, which replays a seed */
+    private ManagedSeeds(BiFunction<Long, PrintStream, ManagedWorld> worlds, String option) {
+        this.worlds = worlds;
+        this.option = option;
+    }
+
+    static ManagedSeeds selfManaged() {
+        return new ManagedSeeds(ManagedSimulation::new, "--self-managed");
+    }
+
+    static ManagedSeeds operator() {
+        return new ManagedSeeds(OperatorSimulation::new, "--operator");
+    }
 
     /** Returns the failures. */
     List<String> run(long first, int count, boolean traced) {
@@ -34,7 +53,7 @@ final class ManagedSeeds {
     }
 
     private String run(long seed, boolean traced) {
-        ManagedSimulation simulation = new ManagedSimulation(seed, traced ? System.out : null);
+        ManagedWorld simulation = worlds.apply(seed, traced ? System.out : null);
         try {
             simulation.run();
             simulation.counts.forEach((what, times) -> counts.merge(what, times, Integer::sum));
@@ -43,7 +62,7 @@ final class ManagedSeeds {
             StringWriter stack = new StringWriter();
             e.printStackTrace(new PrintWriter(stack));
             return "seed " + seed + ": " + e.getMessage() + "\n" + simulation.trace.tail(40) + stack
-                    + "replay with: bin/simulate --self-managed --seed " + seed + " --trace\n";
+                    + "replay with: bin/simulate " + option + " --seed " + seed + " --trace\n";
         }
     }
 }

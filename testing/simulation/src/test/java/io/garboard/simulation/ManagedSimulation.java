@@ -17,14 +17,9 @@ import io.garboard.lifecycle.selfmanaged.Waiting;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
-import java.util.SplittableRandom;
-import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 
@@ -32,24 +27,19 @@ import java.util.stream.IntStream;
  * One run of self-managed members from one seed: rounds of faults, after each of which the cluster must become what its flags say,
  * with every acknowledged write. The members are whole; only their threads, disks, network and backup store are simulated.
  */
-final class ManagedSimulation {
+final class ManagedSimulation extends ManagedWorld {
 
-    private static final long SECOND = 1_000_000_000L;
     private static final int ROUNDS = 3;
     /** Longer than the longest backoff. */
     private static final long SETTLED_WITHIN = 900 * SECOND;
     /** For how long the operator looks at the same message before following it. */
     private static final long PATIENCE = 60 * SECOND;
 
-    final Schedule schedule = new Schedule();
-    final Trace trace;
-    final List<ManagedMachine> machines = new ArrayList<>();
-    final Set<Integer> cuts = new HashSet<>();
     final ManagedStore store = new ManagedStore(this);
     final ManagedChecks checks = new ManagedChecks(this);
     final LastCopies lastCopies = new LastCopies(machines);
     final ManagedFaults faults;
-    final Map<String, Integer> counts = new TreeMap<>();
+
     /** Whether members follow a cluster file, instead of reading flags at their start. */
     final boolean followsFile;
 
@@ -60,15 +50,12 @@ final class ManagedSimulation {
     /** Without backups, the disks have the only copies. */
     private final boolean backsUp;
 
-    private final SplittableRandom random;
-    private final Map<ManagedMachine, Waiting> waits = new HashMap<>();
     private int settledSize;
     private int writes;
     private int decisions;
 
     ManagedSimulation(long seed, PrintStream out) {
-        random = new SplittableRandom(seed);
-        trace = new Trace(schedule, out);
+        super(seed, out);
         faults = new ManagedFaults(this, random.split());
         followsFile = random.nextBoolean();
         backsUp = random.nextInt(4) > 0;
@@ -87,35 +74,9 @@ final class ManagedSimulation {
                 .toList();
     }
 
-    ManagedMachine machineAt(List<String> urls) {
-        return machines.stream()
-                .filter(machine -> machine.urls.equals(urls))
-                .findFirst()
-                .orElseThrow();
-    }
-
-    static int link(ManagedMachine one, ManagedMachine other) {
-        return 1 << one.number | 1 << other.number;
-    }
-
-    boolean isCut(ManagedMachine one, ManagedMachine other) {
-        return cuts.contains(link(one, other));
-    }
-
     /** Whether both the old and the new flags name it. */
     boolean wasWantedThroughout(ManagedMachine machine) {
         return machine.number < Math.min(size, settledSize);
-    }
-
-    void count(String what) {
-        counts.merge(what, 1, Integer::sum);
-    }
-
-    void note(ManagedMachine machine, Waiting waiting) {
-        if (!Objects.equals(waits.put(machine, waiting), waiting) && waiting != null) {
-            trace.add(machine.number + 1, "waits", waiting.text());
-            count("waits: " + waiting.reason().label());
-        }
     }
 
     /** Forms the cluster without faults, runs the script, and checks the outcome as after a round of faults. */
@@ -130,6 +91,7 @@ final class ManagedSimulation {
         verify();
     }
 
+    @Override
     void run() {
         trace.add(0, "begins", "size=" + size + " gentle=" + faults.gentle + " followsFile=" + followsFile);
         machines.forEach(machine -> schedule.after(1 + random.nextLong(5 * SECOND), () -> start(machine)));
@@ -144,25 +106,14 @@ final class ManagedSimulation {
         }
     }
 
-    void runFor(long nanos) {
-        long end = schedule.nowNanos() + nanos;
-        while (schedule.step(end)) {
-            // The next event.
-        }
+    @Override
+    ManagedLife newLife(ManagedMachine machine) {
+        return new GoalLife(this, machine);
     }
 
-    void start(ManagedMachine machine) {
-        if (machine.life == null && !machine.off) {
-            machine.life = new ManagedLife(this, machine);
-            machine.life.begin();
-        }
-    }
-
-    /** The supervisor starts it again. */
-    void died(ManagedMachine machine, boolean powerLoss, String how) {
-        trace.add(machine.number + 1, "FAULT", how);
-        machine.die(powerLoss);
-        schedule.after(SECOND / 10 + random.nextLong(3 * SECOND), () -> start(machine));
+    @Override
+    void beforeStep(ManagedMachine machine) {
+        faults.beforeStep(machine);
     }
 
     void configure(ManagedMachine machine, UnaryOperator<ClusterGoal> change) {
@@ -339,7 +290,7 @@ final class ManagedSimulation {
         }
     }
 
-    private static String keyOf(ByteString row) {
+    static String keyOf(ByteString row) {
         try {
             return KeyValue.parseFrom(row).getKey().toStringUtf8();
         } catch (InvalidProtocolBufferException e) {

@@ -8,7 +8,7 @@ class ManagedSimulationTest {
 
     @Test
     void everySeedEndsInOneClusterWithEveryWrite() {
-        ManagedSeeds seeds = new ManagedSeeds();
+        ManagedSeeds seeds = ManagedSeeds.selfManaged();
         boolean thorough = Boolean.getBoolean("thorough");
         assertThat(seeds.run(1, thorough ? 40 : 4, false)).isEmpty();
         if (!thorough) {

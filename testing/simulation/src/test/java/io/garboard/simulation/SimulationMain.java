@@ -17,7 +17,7 @@ public final class SimulationMain {
         int threads = Runtime.getRuntime().availableProcessors();
         long runNanos = 0;
         boolean traced = false;
-        boolean selfManaged = false;
+        ManagedSeeds managed = null;
         for (int i = 0; i < arguments.length; i++) {
             switch (arguments[i]) {
                 case "--seed" -> first = Long.parseLong(arguments[++i]);
@@ -25,13 +25,14 @@ public final class SimulationMain {
                 case "--threads" -> threads = Integer.parseInt(arguments[++i]);
                 case "--seconds" -> runNanos = TimeUnit.SECONDS.toNanos(Long.parseLong(arguments[++i]));
                 case "--trace" -> traced = true;
-                case "--self-managed" -> selfManaged = true;
+                case "--self-managed" -> managed = ManagedSeeds.selfManaged();
+                case "--operator" -> managed = ManagedSeeds.operator();
                 default -> throw new IllegalArgumentException("unknown: " + arguments[i]);
             }
         }
         long start = System.nanoTime();
-        if (selfManaged) {
-            System.exit(selfManaged(first, count, traced));
+        if (managed != null) {
+            System.exit(run(managed, first, count, traced));
         }
         Tally tally = new Tally();
         List<String> failures = Seeds.run(first, count, runNanos, traced ? 1 : threads, traced, tally);
@@ -47,8 +48,7 @@ public final class SimulationMain {
         System.exit(failures.isEmpty() && !idle ? 0 : 1);
     }
 
-    private static int selfManaged(long first, int count, boolean traced) {
-        ManagedSeeds seeds = new ManagedSeeds();
+    private static int run(ManagedSeeds seeds, long first, int count, boolean traced) {
         List<String> failures = seeds.run(first, count, traced);
         failures.forEach(System.out::println);
         System.out.printf("%d seeds from %d on, %d failed%n%s%n", count, first, failures.size(), seeds.counts);

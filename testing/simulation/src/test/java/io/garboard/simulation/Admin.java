@@ -1,0 +1,192 @@
+package io.garboard.simulation;
+
+import static io.garboard.core.service.RequestContext.INTERNAL;
+
+import io.garboard.core.service.Member;
+import io.garboard.core.service.ResponseCallback;
+import io.garboard.core.service.SnapshotStream;
+import io.garboard.etcd.rpc.MemberAddRequest;
+import io.garboard.etcd.rpc.MemberAddResponse;
+import io.garboard.etcd.rpc.MemberListRequest;
+import io.garboard.etcd.rpc.MemberListResponse;
+import io.garboard.etcd.rpc.MemberPromoteRequest;
+import io.garboard.etcd.rpc.MemberPromoteResponse;
+import io.garboard.etcd.rpc.MemberRemoveRequest;
+import io.garboard.etcd.rpc.MemberRemoveResponse;
+import io.garboard.etcd.rpc.MemberUpdateRequest;
+import io.garboard.etcd.rpc.MemberUpdateResponse;
+import io.garboard.etcd.rpc.SnapshotResponse;
+import io.garboard.lifecycle.restore.Restoration;
+import io.garboard.lifecycle.startup.StartEnvironment;
+import io.garboard.server.wiring.ClusterBootstrap;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.CompletionException;
+import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
+
+/** What a person does to machines and members, with the shell, etcdctl and kubeadm. */
+record Admin(OperatorSimulation simulation) {
+
+    private static final long SECOND = ManagedWorld.SECOND;
+
+    /** A rejection can pass: the members must have been connected for a while, and a learner must have caught up. */
+    private static final int ATTEMPTS = 40;
+
+    void switchOn(Setup setup) {
+        setup.machine.off = false;
+        simulation.start(setup.machine);
+    }
+
+    void switchOff(Setup setup) {
+        setup.machine.off = true;
+        simulation.died(setup.machine, false, "is switched off");
+    }
+
+    void restart(Setup setup) {
+        simulation.died(setup.machine, false, "is restarted");
+    }
+
+    /** Also stands for moving the directory aside. */
+    void empty(Setup setup) {
+        simulation.died(setup.machine, true, "is emptied");
+        setup.machine.wipe();
+    }
+
+    <T> T call(Setup at, String what, BiConsumer<Member, ResponseCallback<T>> request) {
+        String error = "it does not serve";
+        for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+            try {
+                if (at.serves()) {
+                    Member member = at.life().client();
+                    return io.garboard.core.service.Answers.<T>ask(done -> request.accept(member, done))
+                            .join();
+                }
+            } catch (CompletionException | Blocking.Gone e) {
+                error = e.toString();
+            }
+            simulation.runFor(SECOND);
+        }
+        throw new Violation(at.machine.name + " does not accept " + what + ": " + error);
+    }
+
+    private List<io.garboard.etcd.rpc.Member> members(Setup at) {
+        MemberListRequest request =
+                MemberListRequest.newBuilder().setLinearizable(true).build();
+        return this.<MemberListResponse>call(
+                        at, "member list", (member, done) -> member.cluster().memberList(INTERNAL, request, done))
+                .getMembersList();
+    }
+
+    /** 0 if the cluster has no member of its name, or at its address. */
+    long idOf(Setup setup, Setup at) {
+        return members(at).stream()
+                .filter(member -> member.getName().equals(setup.machine.name)
+                        || member.getPeerURLsList().equals(setup.machine.urls))
+                .mapToLong(member -> member.getID())
+                .findFirst()
+                .orElse(0);
+    }
+
+    void remove(long id, Setup at) {
+        MemberRemoveRequest request = MemberRemoveRequest.newBuilder().setID(id).build();
+        var unused = this.<MemberRemoveResponse>call(
+                at, "member remove", (member, done) -> member.cluster().memberRemove(INTERNAL, request, done));
+    }
+
+    /** Records where a member is now. */
+    void update(Setup setup, Setup at) {
+        MemberUpdateRequest request = MemberUpdateRequest.newBuilder()
+                .setID(idOf(setup, at))
+                .addAllPeerURLs(setup.machine.urls)
+                .build();
+        var unused = this.<MemberUpdateResponse>call(
+                at, "member update", (member, done) -> member.cluster().memberUpdate(INTERNAL, request, done));
+    }
+
+    /** Makes the machine an empty member of the other one's cluster, in place of any that it was. */
+    void add(Setup setup, Setup at) {
+        switchOff(setup);
+        empty(setup);
+        if (simulation.kind == Setup.Kind.SELF_MANAGED) {
+            switchOn(setup);
+            return;
+        }
+        long before = idOf(setup, at);
+        if (before != 0) {
+            remove(before, at);
+        }
+        MemberAddRequest request = MemberAddRequest.newBuilder()
+                .addAllPeerURLs(setup.machine.urls)
+                .setIsLearner(true)
+                .build();
+        MemberAddResponse added =
+                call(at, "member add", (member, done) -> member.cluster().memberAdd(INTERNAL, request, done));
+        setup.existing = true;
+        setup.setList(added.getMembersList().stream()
+                .map(member -> (member.getName().isEmpty() ? setup.machine.name : member.getName()) + "="
+                        + member.getPeerURLs(0))
+                .collect(Collectors.joining(",")));
+        // A learner that loses its first start is a story of its own.
+        boolean crashes = simulation.crashesInSteps;
+        simulation.crashesInSteps = false;
+        switchOn(setup);
+        MemberPromoteRequest promotion = MemberPromoteRequest.newBuilder()
+                .setID(added.getMember().getID())
+                .build();
+        var unused = this.<MemberPromoteResponse>call(
+                at, "member promote", (member, done) -> member.cluster().memberPromote(INTERNAL, promotion, done));
+        simulation.crashesInSteps = crashes;
+    }
+
+    /** The last step of the runbooks. */
+    void retireOldBackups() throws IOException {
+        for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+            for (Setup setup : simulation.setups) {
+                if (setup.bucket == null
+                        || (setup.serves()
+                                && setup.life()
+                                        .writer
+                                        .supersedeOthers(
+                                                setup.bucket, setup.life().now()))) {
+                    return;
+                }
+            }
+            simulation.runFor(SECOND);
+        }
+        throw new Violation("the cluster takes no backups");
+    }
+
+    Path saveSnapshot(Setup from) throws IOException {
+        Path file = simulation.newDirectory().resolve("snapshot.db");
+        SnapshotStream stream = from.life().snapshots().changesAfter(0, () -> {});
+        try (OutputStream out = Files.newOutputStream(file)) {
+            for (SnapshotResponse piece = stream.poll(); piece != null; piece = stream.poll()) {
+                piece.getBlob().writeTo(out);
+            }
+        } finally {
+            stream.close();
+        }
+        return file;
+    }
+
+    /** {@code garboard snapshot restore} with these flags, in place of the member's data. */
+    void restoreSnapshot(Setup setup, Path file, List<String> flags) throws IOException {
+        switchOff(setup);
+        empty(setup);
+        ManagedMachine machine = setup.machine;
+        StartEnvironment environment = new StartEnvironment(
+                simulation.schedule::nowNanos,
+                () -> Instant.EPOCH,
+                new RandomAdapter(machine.random.split()),
+                Runnable::run);
+        Restoration restoration = new Restoration(
+                machine.dir, machine.site, new ClusterBootstrap(setup.parse(flags)).founding(), environment);
+        var unused = restoration.run(file, null, new Restoration.Options(false, 0), left -> {}, warning -> {});
+        switchOn(setup);
+    }
+}

@@ -1,0 +1,65 @@
+package io.garboard.simulation;
+
+import io.garboard.spi.backup.BackupStore;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.FileNotFoundException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+
+/** A backup store. A restore reads it from several threads. */
+final class BucketInMemory implements BackupStore {
+
+    private final NavigableMap<String, byte[]> files = new ConcurrentSkipListMap<>();
+
+    @Override
+    public NewFile create(String name) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        return new NewFile() {
+            @Override
+            public void write(int value) {
+                bytes.write(value);
+            }
+
+            @Override
+            public void write(byte[] values, int from, int length) {
+                bytes.write(values, from, length);
+            }
+
+            @Override
+            public void commit() {
+                files.put(name, bytes.toByteArray());
+            }
+
+            @Override
+            public void close() {}
+        };
+    }
+
+    @Override
+    public InputStream open(String name) throws IOException {
+        byte[] content = files.get(name);
+        if (content == null) {
+            throw new FileNotFoundException(name);
+        }
+        return new ByteArrayInputStream(content);
+    }
+
+    @Override
+    public List<StoredFile> list() {
+        return files.entrySet().stream()
+                .map(file -> new StoredFile(file.getKey(), file.getValue().length))
+                .toList();
+    }
+
+    @Override
+    public void delete(String name) {
+        files.remove(name);
+    }
+
+    @Override
+    public void close() {}
+}

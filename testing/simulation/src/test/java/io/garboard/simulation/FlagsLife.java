@@ -1,0 +1,308 @@
+package io.garboard.simulation;
+
+import static io.garboard.simulation.Violation.require;
+
+import io.garboard.backup.BackupDriver;
+import io.garboard.backup.SavedMember;
+import io.garboard.console.health.Check;
+import io.garboard.console.health.MemberCheck;
+import io.garboard.console.health.PeerCheck;
+import io.garboard.console.health.Problem;
+import io.garboard.console.health.ProblemList;
+import io.garboard.console.health.SplitCheck;
+import io.garboard.console.overview.ClusterOverview;
+import io.garboard.console.overview.Facts;
+import io.garboard.console.overview.Overviews;
+import io.garboard.console.wire.MemberHealth;
+import io.garboard.console.wire.OverviewResponse;
+import io.garboard.core.backup.Workspace;
+import io.garboard.core.command.EncryptionState;
+import io.garboard.core.datadir.Engines;
+import io.garboard.core.datadir.Exclusion;
+import io.garboard.core.datadir.Name;
+import io.garboard.core.member.bootstrap.MemberStorage;
+import io.garboard.core.peer.wire.StagedRestore;
+import io.garboard.core.service.BackupService;
+import io.garboard.core.service.Member;
+import io.garboard.lifecycle.restore.StoreBackups;
+import io.garboard.lifecycle.selfmanaged.Reconciler;
+import io.garboard.lifecycle.selfmanaged.Waiting;
+import io.garboard.lifecycle.startup.Bootstrap;
+import io.garboard.lifecycle.startup.EtcdImport;
+import io.garboard.lifecycle.startup.ManagedStartup;
+import io.garboard.lifecycle.startup.StartEnvironment;
+import io.garboard.lifecycle.startup.Startup;
+import io.garboard.lifecycle.startup.Step;
+import io.garboard.lifecycle.startup.TestHost;
+import io.garboard.server.config.Departure;
+import io.garboard.server.config.ServerConfig;
+import io.garboard.server.wiring.ClusterBootstrap;
+import io.garboard.spi.storage.StorageException;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** A member that starts from its flags, with the real import, backups, restore and health checks. */
+final class FlagsLife extends ManagedLife implements StoreBackups.Host {
+
+    private static final long SECOND = ManagedWorld.SECOND;
+
+    /** Thrown where the server would block until the import is done. */
+    private static final class Importing extends IOException {
+
+        private static final long serialVersionUID = 1L;
+    }
+
+    final ProblemList problems;
+
+    /** Null without backups, and until the member runs. */
+    BackupDriver writer;
+
+    private final OperatorSimulation simulation;
+    private final Setup setup;
+    private final Blocking blocking;
+    private final StartEnvironment environment;
+    private final List<Check> checks = new ArrayList<>();
+    private ServerConfig config;
+    private Startup startup;
+    private ManagedStartup managed;
+    private StoreBackups backups;
+    private EtcdImport etcd;
+
+    private boolean isReady;
+    private long turnedAwayNanos = Long.MIN_VALUE / 2;
+
+    FlagsLife(OperatorSimulation simulation, Setup setup) {
+        super(simulation, setup.machine);
+        this.simulation = simulation;
+        this.setup = setup;
+        this.blocking = new Blocking(simulation.schedule, this);
+        this.environment = startEnvironment();
+        this.problems = new ProblemList(machine.name, this::now, simulation.schedule::nowNanos);
+    }
+
+    @Override
+    void boot() throws IOException {
+        config = setup.config();
+        network.initialCluster = config.initialCluster().members().values().stream()
+                .flatMap(List::stream)
+                .collect(Collectors.toSet());
+        startup = new Startup(
+                machine.dir,
+                config.startFlags(TestHost.BACKEND, Set.of(TestHost.BACKEND)),
+                config.core().cluster(),
+                new Startup.Host() {
+                    @Override
+                    public Engines engines(String backend) {
+                        return machine.site;
+                    }
+
+                    @Override
+                    public void lock() throws IOException {
+                        new TestHost(machine.dir, machine.site).lock();
+                    }
+
+                    @Override
+                    public void importEtcd() throws IOException {
+                        throw new Importing();
+                    }
+                });
+        checks.add(new SplitCheck(() -> Optional.of("another cluster")
+                .filter(text -> simulation.schedule.nowNanos() - turnedAwayNanos < 5 * SECOND)));
+        checks.add(found -> {
+            Optional.ofNullable(waiting()).map(Waiting::problem).ifPresent(found);
+            Optional.ofNullable(reconciler)
+                    .map(Reconciler::ignoredSetting)
+                    .map(Waiting::ignoredSetting)
+                    .ifPresent(found);
+        });
+        check();
+        prepare();
+    }
+
+    private void prepare() throws IOException {
+        try {
+            startup.prepare();
+        } catch (Importing e) {
+            etcd = new EtcdImport(machine.dir, machine.name, machine.site, bytes -> {}, environment);
+            await(etcd, step -> {
+                simulation.count(step instanceof Step.Join ? "joins of an import" : "imports");
+                etcd.close();
+                waiter = null;
+                prepare();
+            });
+            return;
+        }
+        if (config.selfManaged() == null) {
+            start(startup.next());
+            return;
+        }
+        backups = new StoreBackups(machine.dir, setup.bucket, BackupDriver.CHANGES_EVERY, this, environment);
+        managed = new ManagedStartup(startup, new Departure(config.selfManaged()), backups, environment);
+        await(managed, this::start);
+    }
+
+    private void start(Startup.Plan plan) throws IOException {
+        Bootstrap.Result result;
+        try {
+            MemberStorage storage = startup.open(plan);
+            result = ClusterBootstrap.of(config, plan, machine.dir, network.directory());
+            startMember(config.core().member(result.identity(), result.settings(), machine.dir.wal()), storage);
+        } catch (StorageException e) {
+            throw new Violation(machine.name + " cannot open its backend", e);
+        }
+        machine.disk.cancelCrash();
+        machine.identity = result.identity();
+        setup.failure = null;
+        simulation.started(setup, result.settings());
+        SavedMember saved = new SavedMember(
+                blocking.port(BackupService.class, member.backup()),
+                result.identity().clusterId(),
+                machine.dir.path(Name.NEW_HISTORY),
+                simulation.newDirectory());
+        if (setup.bucket != null) {
+            writer = new BackupDriver(
+                    saved,
+                    setup.bucket,
+                    this::now,
+                    machine.random::nextLong,
+                    () -> reconciler == null || reconciler.mayBackUp());
+            plan(SECOND, "backup", this::backUp);
+        }
+        PeerCheck peers = new PeerCheck(member, simulation.schedule::nowNanos);
+        checks.addAll(List.of(new MemberCheck(machine.name, member, simulation.schedule::nowNanos), peers));
+        if (managed == null) {
+            Bootstrap.followMove(
+                    member.membership(), machine.urls, config.initialCluster().members());
+            plan(member.mayHaveLostDisk() ? ManagedStartup.QUIET_NANOS : 1, "ready", this::awaitReady);
+            runMember(null);
+        } else {
+            backups.running(saved, member.header().getRevision());
+            plan(1, "ready", this::awaitReady);
+            runMember(managed.started(member.membership(), reason -> exitReason = reason));
+        }
+    }
+
+    private void awaitReady() {
+        var unused = member.ready().whenComplete((nothing, failure) -> {
+            isReady = failure == null;
+            if (!isReady) {
+                plan(SECOND, "ready", this::awaitReady);
+            }
+        });
+    }
+
+    private void backUp() {
+        try {
+            if (serves()) {
+                writer.step();
+                simulation.histories.backedUp(this, writer.savedRevision());
+            }
+        } catch (IOException e) {
+            simulation.count("failed backups");
+        } catch (InterruptedException e) {
+            throw new IllegalStateException(e);
+        }
+        plan(5 * SECOND, "backup", this::backUp);
+    }
+
+    private void check() {
+        List<Problem> found = new ArrayList<>();
+        checks.forEach(check -> check.run(found::add));
+        problems.update(found);
+        if (isRunning) {
+            member.publishHealth(MemberHealth.newBuilder()
+                    .addAllFindings(problems.findings())
+                    .build()
+                    .toByteString());
+        }
+        plan(SECOND, "health", this::check);
+    }
+
+    /** What {@code garboard status} gets from this member. */
+    OverviewResponse overview() {
+        if (!isRunning) {
+            return Overviews.partial(machine.name, problems.findings());
+        }
+        try {
+            return new ClusterOverview(
+                            client(),
+                            problems,
+                            new Facts(name -> Map.of(), false, MemberHealth::getDefaultInstance, this::now))
+                    .read();
+        } catch (IOException | Blocking.Gone e) {
+            return Overviews.partial(machine.name, problems.outages());
+        } catch (InterruptedException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    /** Its calls return once they are answered. */
+    Member client() {
+        return blocking.port(Member.class, member);
+    }
+
+    BackupService snapshots() {
+        return blocking.port(BackupService.class, member.backup());
+    }
+
+    @Override
+    boolean serves() {
+        return isReady && (reconciler == null || reconciler.mayServe());
+    }
+
+    @Override
+    void turnedAway() {
+        turnedAwayNanos = simulation.schedule.nowNanos();
+    }
+
+    @Override
+    void removed(String reason) throws IOException {
+        if (managed != null) {
+            super.removed(reason);
+        } else {
+            setup.failure = new Exclusion.ExcludedException(reason);
+            exitReason = reason;
+        }
+    }
+
+    /** A member that is not self-managed exits where the other kind waits. */
+    @Override
+    boolean isExplained(Throwable failure) {
+        setup.failure = failure;
+        return config.selfManaged() == null && failure instanceof IOException;
+    }
+
+    @Override
+    void end() {
+        super.end();
+        try {
+            if (etcd != null) {
+                etcd.close();
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Override
+    public Engines engines(String backend) {
+        return machine.site;
+    }
+
+    @Override
+    public void checkKeys(EncryptionState state) {
+        require(state.getKeyring().isEmpty(), "nothing is encrypted here");
+    }
+
+    @Override
+    public StagedRestore beside(Path scratch, StoreBackups.Staging staging) throws IOException {
+        return staging.run(new Workspace(scratch));
+    }
+}

@@ -1,0 +1,70 @@
+package io.garboard.simulation;
+
+import io.garboard.core.membership.HistoryOrigin;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/** Tells clusters apart by what their members have applied, and keeps the writes that each has acknowledged. */
+final class Histories {
+
+    /** @param forcedOut how many members a forced continuation has left behind */
+    record Id(long clusterId, HistoryOrigin origin, long forcedOut) {}
+
+    /** Whether a person has made a second cluster in this round. */
+    boolean isSplitByHand;
+
+    private final OperatorSimulation simulation;
+    private final Set<Long> memberIds = new HashSet<>();
+    private final Map<Id, NavigableMap<Long, String>> keysByRevision = new HashMap<>();
+    private final Map<Id, Long> backedUp = new HashMap<>();
+
+    /** When another cluster first acknowledged a write after this one had. */
+    private final Map<Id, Long> overtakenNanos = new HashMap<>();
+
+    Histories(OperatorSimulation simulation) {
+        this.simulation = simulation;
+    }
+
+    /** Of a running member. */
+    Id of(ManagedLife life) {
+        life.member.membership().members().forEach(member -> memberIds.add(member.id()));
+        return new Id(
+                life.member.header().getClusterId(),
+                life.network.handler.origin(),
+                memberIds.stream().filter(life.member.membership()::isForcedOut).count());
+    }
+
+    void acknowledged(ManagedLife life, String key, long revision, long sentNanos) {
+        Id id = of(life);
+        if (!isSplitByHand && overtakenNanos.getOrDefault(id, Long.MAX_VALUE) < sentNanos) {
+            throw new Violation("two clusters take writes; " + life.machine.name + " is in the older one");
+        }
+        keysByRevision.computeIfAbsent(id, first -> new TreeMap<>()).put(revision, key);
+        if (overtakenNanos.getOrDefault(id, 0L) < sentNanos) {
+            overtakenNanos.remove(id);
+            keysByRevision.keySet().stream()
+                    .filter(other -> !other.equals(id))
+                    .forEach(other -> overtakenNanos.putIfAbsent(other, simulation.schedule.nowNanos()));
+        }
+    }
+
+    void backedUp(ManagedLife life, long revision) {
+        backedUp.merge(of(life), revision, Math::max);
+    }
+
+    Set<String> keys(Id id) {
+        return new TreeSet<>(keysByRevision.getOrDefault(id, new TreeMap<>()).values());
+    }
+
+    Set<String> backedUpKeys(Id id) {
+        return new TreeSet<>(keysByRevision
+                .getOrDefault(id, new TreeMap<>())
+                .headMap(backedUp.getOrDefault(id, 0L), true)
+                .values());
+    }
+}

@@ -1,0 +1,91 @@
+package io.garboard.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.garboard.simulation.Setup.Kind;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** {@code bin/simulate --operator} runs many more seeds. */
+class OperatorSimulationTest {
+
+    @BeforeAll
+    static void quiet() {
+        Seeds.quiet();
+    }
+
+    private static void check(Mistake mistake, Kind kind, int seeds) {
+        for (int seed = 1; seed <= seeds; seed++) {
+            OperatorSimulation simulation = new OperatorSimulation(seed, null, kind);
+            try {
+                simulation.run(mistake, 1);
+            } catch (Violation e) {
+                throw new AssertionError("seed " + seed + ": " + e.getMessage() + "\n" + simulation.trace.tail(40), e);
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void everyMistakeEndsInOneHealthyCluster(Mistake mistake) {
+        List<Kind> kinds = Stream.of(Kind.values()).filter(mistake::isPossible).toList();
+        for (Kind kind : Boolean.getBoolean("thorough")
+                ? kinds
+                : List.of(kinds.get(mistake.name().length() % kinds.size()))) {
+            check(mistake, kind, 1);
+        }
+    }
+
+    @Test
+    void shortListsSplitNoCluster() {
+        check(Mistake.RESTORE_WITH_SHORT_LISTS, Kind.KUBEADM, 1);
+    }
+
+    @Test
+    void restoredSnapshotsAreReportedAsASplit() {
+        check(Mistake.SNAPSHOT_RESTORED_ON_EACH_NODE, Kind.KUBEADM, 1);
+    }
+
+    @Test
+    void aMemberReportsThePeersThatItTurnsAway() {
+        check(Mistake.SNAPSHOT_RESTORED_ON_ONE_NODE, Kind.PLAIN, 2);
+    }
+
+    @Test
+    void anOldNodeStopsNoRebuiltCluster() {
+        check(Mistake.OLD_NODES_RETURN, Kind.KUBEADM, 2);
+    }
+
+    @Test
+    void aRemovedNodeIsAddedAgain() {
+        check(Mistake.REMOVED_NODE_RETURNS, Kind.KUBEADM, 3);
+    }
+
+    @Test
+    void theRunbookForNewAddressesWorksUnderKubeadm() {
+        check(Mistake.NEW_ADDRESSES, Kind.KUBEADM, 3);
+    }
+
+    /** After an import, the flags no longer give the members' ids. */
+    @Test
+    void twoEmptiedMembersBootstrapNothingBesideTheSurvivor() {
+        OperatorSimulation simulation = new OperatorSimulation(1, null, Kind.PLAIN);
+        simulation.imports = true;
+        simulation.run(Mistake.TWO_DISKS_LOST, 1);
+    }
+
+    @Test
+    void aSeedRunsTheSameTwice() {
+        assertThat(hashOf(3)).isEqualTo(hashOf(3));
+    }
+
+    private static long hashOf(long seed) {
+        OperatorSimulation simulation = new OperatorSimulation(seed, null);
+        simulation.run();
+        return simulation.trace.hash();
+    }
+}

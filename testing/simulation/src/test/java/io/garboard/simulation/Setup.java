@@ -1,0 +1,132 @@
+package io.garboard.simulation;
+
+import io.garboard.server.config.ConfigException;
+import io.garboard.server.config.ConfigLoader;
+import io.garboard.server.config.ServerConfig;
+import io.garboard.server.flags.FlagException;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/** What a person has written on one machine: the server's flags and the cluster file. The server's own code reads them. */
+final class Setup {
+
+    enum Kind {
+        PLAIN,
+        SELF_MANAGED,
+        KUBEADM
+    }
+
+    final ManagedMachine machine;
+
+    /** The lines of the cluster file, by their key. */
+    private final Map<String, String> settings = new TreeMap<>();
+
+    private final Kind kind;
+    private final Path file;
+
+    String initialCluster;
+    boolean existing;
+    boolean forcesNewCluster;
+
+    /** Null without backups. */
+    BucketInMemory bucket;
+
+    /** Why the last process ended by itself; null if it did not. */
+    Throwable failure;
+
+    Setup(ManagedMachine machine, Kind kind) {
+        this.machine = machine;
+        this.kind = kind;
+        this.file = machine.dir.root().resolveSibling(machine.name + ".yaml");
+    }
+
+    static String list(List<Setup> members) {
+        return members.stream()
+                .map(each -> each.machine.name + "=" + each.machine.urls.get(0))
+                .collect(Collectors.joining(","));
+    }
+
+    /** Where this kind of member has its list. A flag takes a restart. */
+    void setList(String list) {
+        initialCluster = list;
+        if (kind == Kind.SELF_MANAGED) {
+            set("initial-cluster", list);
+        }
+    }
+
+    /** @param value null deletes the line */
+    void set(String key, String value) {
+        settings.compute(key, (same, before) -> value);
+        try {
+            Files.writeString(
+                    file,
+                    settings.entrySet().stream()
+                            .map(line -> line.getKey() + ": " + line.getValue() + "\n")
+                            .collect(Collectors.joining()));
+            if (settings.isEmpty()) {
+                Files.delete(file);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    String get(String key) {
+        return settings.get(key);
+    }
+
+    ServerConfig config() {
+        List<String> flags = new ArrayList<>(List.of(
+                "--name=" + machine.name,
+                "--initial-advertise-peer-urls=" + machine.urls.get(0),
+                "--listen-peer-urls=" + machine.urls.get(0),
+                "--advertise-client-urls=" + machine.urls.get(0).replace(":2380", ":2379"),
+                "--initial-cluster-state=" + (existing ? "existing" : "new"),
+                "--force-new-cluster=" + forcesNewCluster,
+                "--peer-cert-file=peer.crt",
+                "--peer-key-file=peer.key",
+                "--peer-trusted-ca-file=ca.crt",
+                "--peer-client-cert-auth"));
+        flags.addAll(
+                switch (kind) {
+                    case PLAIN -> List.of("--initial-cluster=" + initialCluster);
+                    case SELF_MANAGED -> List.of("--self-managed", "--cluster-file=" + file);
+                    case KUBEADM ->
+                        List.of(
+                                "--initial-cluster=" + initialCluster,
+                                "--self-managed",
+                                "--external-membership",
+                                "--cluster-file=" + file);
+                });
+        if (bucket != null) {
+            flags.add("--backup-config=backup.yaml");
+        }
+        return parse(flags);
+    }
+
+    ServerConfig parse(List<String> flags) {
+        try {
+            List<String> all = new ArrayList<>(flags);
+            all.add("--data-dir=" + machine.dir.root());
+            return ConfigLoader.validate(ConfigLoader.parse(all, Map.of()));
+        } catch (ConfigException | FlagException e) {
+            throw new Violation(machine.name + " does not accept its configuration: " + e.getMessage(), e);
+        }
+    }
+
+    /** Null unless a process runs. */
+    FlagsLife life() {
+        return (FlagsLife) machine.life;
+    }
+
+    boolean serves() {
+        return machine.life != null && machine.life.serves();
+    }
+}
