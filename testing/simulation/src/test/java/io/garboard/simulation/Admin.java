@@ -55,6 +55,7 @@ record Admin(OperatorSimulation simulation) {
     void empty(Setup setup) {
         simulation.died(setup.machine, true, "is emptied");
         setup.machine.wipe();
+        setup.held = null;
     }
 
     <T> T call(Setup at, String what, BiConsumer<Member, ResponseCallback<T>> request) {

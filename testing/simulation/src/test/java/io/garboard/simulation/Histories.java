@@ -8,15 +8,19 @@ import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 /** Tells clusters apart by what their members have applied, and keeps the writes that each has acknowledged. */
 final class Histories {
 
-    /** @param forcedOut how many members a forced continuation has left behind */
-    record Id(long clusterId, HistoryOrigin origin, long forcedOut) {}
+    /** @param forcedOut the members that a forced continuation has left behind */
+    record Id(long clusterId, HistoryOrigin origin, Set<Long> forcedOut) {}
 
     /** Whether a person has made a second cluster in this round. */
-    boolean isSplitByHand;
+    private boolean isSplitByHand;
+
+    /** How many of those clusters have not taken a write yet. */
+    private int unusedByHand;
 
     private final OperatorSimulation simulation;
     private final Set<Long> memberIds = new HashSet<>();
@@ -30,13 +34,19 @@ final class Histories {
         this.simulation = simulation;
     }
 
+    /** @param clusters how many a person makes beside the present one; 0 ends the split */
+    void splitByHand(int clusters) {
+        isSplitByHand = clusters > 0;
+        unusedByHand = clusters;
+    }
+
     /** Of a running member. */
     Id of(ManagedLife life) {
         life.member.membership().members().forEach(member -> memberIds.add(member.id()));
         return new Id(
                 life.member.header().getClusterId(),
                 life.network.handler.origin(),
-                memberIds.stream().filter(life.member.membership()::isForcedOut).count());
+                memberIds.stream().filter(life.member.membership()::isForcedOut).collect(Collectors.toSet()));
     }
 
     void acknowledged(ManagedLife life, String key, long revision, long sentNanos) {
@@ -44,7 +54,14 @@ final class Histories {
         if (!isSplitByHand && overtakenNanos.getOrDefault(id, Long.MAX_VALUE) < sentNanos) {
             throw new Violation("two clusters take writes; " + life.machine.name + " is in the older one");
         }
-        keysByRevision.computeIfAbsent(id, first -> new TreeMap<>()).put(revision, key);
+        if (isSplitByHand && !keysByRevision.containsKey(id) && unusedByHand-- <= 0) {
+            throw new Violation(life.machine.name + " takes writes in a cluster that no person has made");
+        }
+        String earlier =
+                keysByRevision.computeIfAbsent(id, first -> new TreeMap<>()).put(revision, key);
+        if (earlier != null) {
+            throw new Violation("revision " + revision + " was acknowledged for " + earlier + " and for " + key);
+        }
         if (overtakenNanos.getOrDefault(id, 0L) < sentNanos) {
             overtakenNanos.remove(id);
             keysByRevision.keySet().stream()

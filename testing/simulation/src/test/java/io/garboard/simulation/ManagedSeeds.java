@@ -20,19 +20,26 @@ final class ManagedSeeds {
 
     private final BiFunction<Long, PrintStream, ManagedWorld> worlds;
     private final String option;
+    private final List<String> expected;
 
     /** @param option of {@code bin/simulate}, which replays a seed */
-    private ManagedSeeds(BiFunction<Long, PrintStream, ManagedWorld> worlds, String option) {
+    private ManagedSeeds(BiFunction<Long, PrintStream, ManagedWorld> worlds, String option, List<String> expected) {
+        this.expected = expected;
         this.worlds = worlds;
         this.option = option;
     }
 
     static ManagedSeeds selfManaged() {
-        return new ManagedSeeds(ManagedSimulation::new, "--self-managed");
+        return new ManagedSeeds(ManagedSimulation::new, "--self-managed", List.of());
     }
 
     static ManagedSeeds operator() {
-        return new ManagedSeeds(OperatorSimulation::new, "--operator");
+        return new ManagedSeeds(OperatorSimulation::new, "--operator", OperatorSimulation.EXPECTED);
+    }
+
+    /** What many seeds should have gone through, and these have not. */
+    List<String> missed() {
+        return expected.stream().filter(what -> !counts.containsKey(what)).toList();
     }
 
     /** Returns the failures. */

@@ -5,7 +5,9 @@ import static io.garboard.simulation.Setup.Kind.PLAIN;
 import static io.garboard.simulation.Setup.Kind.SELF_MANAGED;
 import static io.garboard.simulation.Violation.require;
 
+import io.garboard.console.health.ProblemCode;
 import io.garboard.console.wire.Finding;
+import io.garboard.lifecycle.selfmanaged.Waiting;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
@@ -124,7 +126,7 @@ enum Mistake {
         @Override
         void make(OperatorSimulation world) throws IOException {
             Setup setup = world.any();
-            world.histories.isSplitByHand = true;
+            world.histories.splitByHand(1);
             List<String> flags = world.random.nextBoolean()
                     ? List.of()
                     : List.of(
@@ -133,12 +135,10 @@ enum Mistake {
                             "--initial-cluster=" + Setup.list(world.setups));
             world.admin.restoreSnapshot(setup, world.admin.saveSnapshot(setup), flags);
             world.runFor(REPORTED_WITHIN);
-            // A restore setting that was left behind makes it rejoin. Otherwise the others call it, so all three can
-            // see the split.
-            boolean hasRejoined =
-                    setup.serves() && world.histories.of(setup.life()).equals(world.kept);
-            world.setups.forEach(
-                    each -> require(hasRejoined || isUrgent(each), each.machine.name + " does not report the split"));
+            // A restore setting that was left behind makes it rejoin.
+            if (!setup.serves() || !world.histories.of(setup.life()).equals(world.kept)) {
+                requireSplitReported(setup, world.except(setup));
+            }
         }
     },
 
@@ -148,7 +148,7 @@ enum Mistake {
         void make(OperatorSimulation world) throws IOException {
             world.owed.addAll(world.histories.keys(world.kept));
             world.owesLaterWrites = false;
-            world.histories.isSplitByHand = true;
+            world.histories.splitByHand(3);
             Path snapshot = world.admin.saveSnapshot(world.setups.stream()
                     .filter(setup -> setup.life().member.membership().status().isLeader())
                     .findFirst()
@@ -158,10 +158,9 @@ enum Mistake {
             }
             world.runFor(REPORTED_WITHIN);
             List<Setup> serving = world.setups.stream().filter(Setup::serves).toList();
-            world.kept = world.histories.of(
-                    serving.get(world.random.nextInt(serving.size())).life());
+            world.kept = null;
             require(
-                    serving.size() == 1
+                    serving.size() <= 1
                             || StatusOperator.splitAmong(world.setups).isPresent(),
                     "status with every endpoint does not report the split");
         }
@@ -192,7 +191,7 @@ enum Mistake {
             List.of("initial-cluster", "restore", "continue-from").forEach(key -> first.set(key, null));
             first.setList(Setup.list(List.of(first)));
             first.existing = false;
-            world.histories.isSplitByHand = true;
+            world.histories.splitByHand(1);
             world.admin.switchOn(first);
             world.runFor(30 * SECOND);
             world.kept = world.histories.of(first.life());
@@ -201,7 +200,7 @@ enum Mistake {
             world.admin.switchOn(world.setups.get(1));
             world.runFor(REPORTED_WITHIN);
             require(first.life() == rebuilt && first.serves(), "one old node stops the rebuilt cluster");
-            require(isUrgent(first) && isUrgent(world.setups.get(1)), "the old node is not reported");
+            requireSplitReported(first, List.of(world.setups.get(1)));
             if (world.random.nextBoolean()) {
                 world.admin.switchOn(world.setups.get(2));
             }
@@ -267,8 +266,17 @@ enum Mistake {
         return List.of(List.of(one), world.except(one), world.setups).get(world.random.nextInt(3));
     }
 
-    private static boolean isUrgent(Setup setup) {
-        return setup.life() == null
-                || setup.life().overview().getFindingsList().stream().anyMatch(Finding::getUrgent);
+    /** The callers only learn that they are turned away, which the error of their urgent problem says. */
+    private static void requireSplitReported(Setup called, List<Setup> callers) {
+        Waiting waiting = called.life().waiting();
+        require(
+                called.life().problems.has(ProblemCode.CLUSTER_SPLIT)
+                        || (waiting != null && waiting.reason() == Waiting.Reason.SEVERAL_CLUSTERS),
+                called.machine.name + " does not report the split");
+        for (Setup caller : callers) {
+            require(
+                    caller.life().overview().getFindingsList().stream().anyMatch(Finding::getUrgent),
+                    caller.machine.name + " reports nothing urgent");
+        }
     }
 }

@@ -13,6 +13,7 @@ import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.etcd.wire.PutResponse;
 import io.garboard.etcd.wire.RangeResponse;
+import io.garboard.lifecycle.selfmanaged.Action;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
@@ -32,6 +33,21 @@ import java.util.stream.Stream;
  * That must end in one healthy cluster within a few steps, with every write that a healthy quorum had.
  */
 final class OperatorSimulation extends ManagedWorld {
+
+    static final List<String> EXPECTED = Stream.of(
+                    Stream.of(Mistake.values()).map(Mistake::name),
+                    Stream.of(
+                                    Action.ADD_MEMBER,
+                                    Action.CHANGE_IMAGES,
+                                    Action.DECIDE,
+                                    Action.DELETE_LIST,
+                                    Action.KEEP_OWN,
+                                    Action.LIST_ALL,
+                                    Action.SAME_SETTING)
+                            .map(action -> "followed: " + action),
+                    Stream.of("imports", "continuations", "crashes in startup"))
+            .flatMap(names -> names)
+            .toList();
 
     private static final int ROUNDS = 2;
     private static final int STEPS_MAX = 6;
@@ -205,6 +221,7 @@ final class OperatorSimulation extends ManagedWorld {
         for (Setup setup : setups) {
             FlagsLife life = setup.life();
             if (setup.serves() && life.member.hasLeader()) {
+                setup.held = histories.of(life);
                 String key = "k" + ++writes;
                 long sentNanos = schedule.nowNanos();
                 PutRequest put = PutRequest.newBuilder()
@@ -235,7 +252,7 @@ final class OperatorSimulation extends ManagedWorld {
         }
         count("steps: " + steps);
         crashesInSteps = false;
-        histories.isSplitByHand = false;
+        histories.splitByHand(0);
         if (owesLaterWrites) {
             owed.addAll(histories.keys(kept));
         }

@@ -38,6 +38,9 @@ final class Setup {
     /** Null without backups. */
     BucketInMemory bucket;
 
+    /** The cluster in which the data on its disk last took a write; null if it has taken none. */
+    Histories.Id held;
+
     /** Why the last process ended by itself; null if it did not. */
     Throwable failure;
 

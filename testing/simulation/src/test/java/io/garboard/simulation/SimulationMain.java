@@ -52,6 +52,10 @@ public final class SimulationMain {
         List<String> failures = seeds.run(first, count, traced);
         failures.forEach(System.out::println);
         System.out.printf("%d seeds from %d on, %d failed%n%s%n", count, first, failures.size(), seeds.counts);
-        return failures.isEmpty() ? 0 : 1;
+        List<String> missed = count < MANY ? List.of() : seeds.missed();
+        if (!missed.isEmpty()) {
+            System.out.println("this never happened, so nothing is said about it: " + missed);
+        }
+        return failures.isEmpty() && missed.isEmpty() ? 0 : 1;
     }
 }

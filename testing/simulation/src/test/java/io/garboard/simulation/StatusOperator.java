@@ -160,13 +160,15 @@ final class StatusOperator {
             case REACH_OTHERS, BRING_BACK, CHANGE_IMAGES, LIST_THE_REST, START_OTHER ->
                 startOthers() || repairConnections(at, false);
             case DECIDE, REPAIR_OR_RESTORE, SERVE_BACKUP -> decide(advice, world.setups);
+            case COMPLETE_LIST -> listAll() || copySettings(at);
             case LIST_ALL, SAME_LIST, LIST_OR_STOP, LIST_OR_STOP_CALLER, SETTING_NEEDS_MEMBERS -> listAll();
             case LIST_AND_RESTORE -> listAll() && decide(advice, world.setups);
             case DELETE_LIST ->
                 did("deletes the lists", () -> world.setups.forEach(setup -> setup.set("initial-cluster", null)));
             case ADD_MEMBER, REPLACE_MEMBER -> add(at);
             case SAME_SETTING, RESTART_WITH_SETTING -> copySettings(at);
-            case CORRECT_SETTING -> did("removes the settings", () -> world.setups.forEach(this::removeSettings));
+            case CORRECT_SETTING, REMOVE_SETTING, START_RESTORED ->
+                did("removes the settings", () -> world.setups.forEach(this::removeSettings));
             case ALLOW_BOOTSTRAP ->
                 did("allows a bootstrap", () -> {
                     at.existing = false;
@@ -193,8 +195,7 @@ final class StatusOperator {
         return world.kept != null
                 && (life != null && life.isRunning
                         ? world.histories.of(life).equals(world.kept)
-                        : setup.machine.identity != null
-                                && setup.machine.identity.clusterId() == world.kept.clusterId());
+                        : world.kept.equals(setup.held));
     }
 
     private boolean askOthers(Setup at, Set<Setup> asked) {
@@ -278,6 +279,10 @@ final class StatusOperator {
 
     /** The runbook of a split. */
     private boolean chooseCluster() {
+        if (world.kept == null) {
+            world.kept =
+                    leaderOfKept().map(any -> world.histories.of(any.life())).orElse(null);
+        }
         Optional<Setup> leader = leaderOfKept().filter(this::isKept);
         List<Setup> stale =
                 world.setups.stream().filter(setup -> !isKept(setup)).toList();

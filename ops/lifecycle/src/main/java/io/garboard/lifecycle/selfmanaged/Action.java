@@ -20,7 +20,8 @@ public enum Action {
     REPAIR_OR_RESTORE("Repair it, or set restore: {id: NEW-ID} on every member to go back to the newest backup"),
 
     // The member list.
-    SAME_LIST("Give every member the same --initial-cluster"),
+    SAME_LIST("Give every member the same initial-cluster, which lists them all"),
+    COMPLETE_LIST("Give every member the complete list and the setting, or stop those that it omits"),
     DELETE_LIST("Delete initial-cluster from every member's cluster file, or stop them"),
     LIST_OR_STOP("Add it there, or stop it"),
     LIST_OR_STOP_CALLER(
@@ -37,6 +38,9 @@ public enum Action {
             "If it is down, start it. Only if it is lost for good, list the other members as initial-cluster on each of them"),
     RESTART_WITH_SETTING(
             "Restart every member with the setting. If the named one has no usable data, name another member, under a new id"),
+    START_RESTORED(
+            "Start the restored cluster. To serve this member's older data instead, remove the setting; to restore again, change its id"),
+    REMOVE_SETTING("Remove the restore setting, and choose one of the clusters"),
     CORRECT_SETTING("Remove the setting, or correct it and change its id to try it again"),
 
     // Several clusters.

@@ -344,6 +344,6 @@ public final class Reconciler {
             }
         }
         return Waiting.noQuorum(
-                findings.isEmpty() ? "no leader is elected" : String.join("; ", findings), status(), peers);
+                findings.isEmpty() ? "no leader is elected" : String.join("; ", findings), status(), goal, peers);
     }
 }

@@ -240,7 +240,7 @@ public final class SettingsWatch {
                                 restore,
                                 "initial-cluster omits " + omitted
                                         + ", which would go on serving beside the restored cluster")
-                        .then(goal.external() == null ? Action.SAME_LIST : Action.DELETE_LIST);
+                        .then(goal.external() == null ? Action.COMPLETE_LIST : Action.DELETE_LIST);
     }
 
     private static boolean names(ClusterGoal goal, ManagedMember member) {

@@ -93,7 +93,7 @@ public record Waiting(Reason reason, String cause, List<Advice> advice) {
      *
      * @param own of a running member, unless one of {@code peers} has usable data
      */
-    public static Waiting noQuorum(String finding, ManagedStatus own, Survey peers) {
+    public static Waiting noQuorum(String finding, ManagedStatus own, ClusterGoal goal, Survey peers) {
         List<ManagedStatus> seen = new ArrayList<>(peers.answers().values());
         seen.add(own);
         List<ManagedStatus> survivors = new ArrayList<>(peers.where(Survey::hasUsableData));
@@ -105,12 +105,19 @@ public record Waiting(Reason reason, String cause, List<Advice> advice) {
                 .flatMap(each -> Stream.concat(each.getWantedList().stream(), each.getMembersList().stream()))
                 .allMatch(member ->
                         member.getName().isEmpty() || Survey.names(seen).contains(member.getName()));
+        String newest = Survey.newest(survivors);
+        Waiting waiting = new Waiting(
+                Reason.NO_QUORUM,
+                (seesAll ? "the cluster has no quorum: " : "this member finds no quorum: ") + finding);
+        // A member rejects a setting that names one outside its list.
+        if (goal.listsAll()
+                && seen.stream().anyMatch(each -> each.getWantedList().stream()
+                        .noneMatch(member -> member.getName().equals(newest)))) {
+            waiting = waiting.then(Action.SAME_LIST);
+        }
         return seesAll
-                ? new Waiting(Reason.NO_QUORUM, "the cluster has no quorum: " + finding)
-                        .then(Action.BRING_BACK)
-                        .then(Action.DECIDE, Survey.newest(survivors))
-                : new Waiting(Reason.NO_QUORUM, "this member finds no quorum: " + finding)
-                        .unseen(peers, Action.DECIDE, Survey.newest(survivors));
+                ? waiting.then(Action.BRING_BACK).then(Action.DECIDE, newest)
+                : waiting.unseen(peers, Action.DECIDE, newest);
     }
 
     /**

@@ -101,6 +101,7 @@ record ClusterPolicy(
             return Waiting.noQuorum(
                     "of the members that answer, " + names(survivors) + " have data, and none is a self-managed leader",
                     own,
+                    goal,
                     peers());
         }
         for (ManagedMember other : goal.except(own.getName())) {
@@ -270,7 +271,7 @@ record ClusterPolicy(
                                 "restore " + setting.id()
                                         + " was carried out, but not on this member's data, and the restored"
                                         + " cluster does not answer")
-                        .then(Action.CORRECT_SETTING));
+                        .then(Action.START_RESTORED));
     }
 
     /** A member with peers prepares while it runs, since they may need its vote. */

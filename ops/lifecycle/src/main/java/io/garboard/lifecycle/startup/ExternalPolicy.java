@@ -62,7 +62,10 @@ record ExternalPolicy(ManagedStatus own, String finding, ClusterGoal goal, Peers
         if (!survivors.isEmpty()) {
             return new Step.Wait(
                     Waiting.noQuorum(
-                            Survey.names(survivors) + " have data, and none is a self-managed leader", own, peers),
+                            Survey.names(survivors) + " have data, and none is a self-managed leader",
+                            own,
+                            goal,
+                            peers),
                     false);
         } else if (own.getState() != ManagedStatus.State.EMPTY) {
             return hold(new Waiting(

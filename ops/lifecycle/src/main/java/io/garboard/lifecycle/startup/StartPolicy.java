@@ -142,7 +142,7 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
             return stop(new Waiting(
                             Reason.UNUSABLE_DATA,
                             "another cluster has this member's peer URL, so it carries out no restore")
-                    .then(Action.CORRECT_SETTING));
+                    .then(Action.REMOVE_SETTING));
         } else if (isCorrupt()) {
             boolean hasSource = !force || (state.walFromStart() && !state.rebuilding());
             return state.replaceable() && hasSource ? new Step.Quarantine() : new Step.Salvage(flags.dropDamagedRows());
