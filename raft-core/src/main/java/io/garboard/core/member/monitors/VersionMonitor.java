@@ -77,12 +77,20 @@ public final class VersionMonitor {
                     .setCommandFormat(knownFormat)
                     .build());
             responses.values().forEach(response -> versions.add(response.getVersion()));
-            if (responses.size() == others.size()) {
+            if (responses.size() == others.size() || isNewlyRestored()) {
                 decide(versions, leadership.term());
             } else if (members.clusterVersion().isEmpty()) {
                 proposeVersion(EtcdVersion.LOWEST_CLUSTER, CommandFormat.FIRST, leadership.term());
             }
         });
+    }
+
+    /**
+     * Its state may have users, which no command of the first format can name, so waiting for the last member would refuse every write.
+     * One that then turns out to run an earlier release refuses to start, as it would if it were added later.
+     */
+    private boolean isNewlyRestored() {
+        return members.origin().restoreDigest() != 0 && members.commandFormat() == CommandFormat.FIRST;
     }
 
     /** False during a downgrade to this member's own version, so that polling detects its completion. */

@@ -9,8 +9,11 @@ import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.command.ClusterVersion;
 import io.garboard.core.command.Command;
 import io.garboard.core.command.Downgrade;
+import io.garboard.core.datadir.DataDir;
+import io.garboard.core.datadir.MemoryEngines;
 import io.garboard.core.member.FakeNode;
 import io.garboard.core.member.NoRows;
+import io.garboard.core.member.bootstrap.LogBootstrap;
 import io.garboard.core.member.state.Proposals;
 import io.garboard.core.member.state.RequestTimer;
 import io.garboard.core.membership.ClusterMembership;
@@ -28,8 +31,12 @@ import io.garboard.core.peer.wire.PeerRequest;
 import io.garboard.core.peer.wire.PeerResponse;
 import io.garboard.core.peer.wire.PeerVersionResponse;
 import io.garboard.core.raft.Message;
+import io.garboard.core.wal.FaultDisk;
+import io.garboard.spi.storage.ReadView;
+import io.garboard.spi.storage.StateMachineStorage;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -81,6 +88,22 @@ class VersionMonitorTest {
         }
         node.proposed.clear();
         return commands;
+    }
+
+    @Test
+    void aRestoredClusterAgreesWithoutTheMemberThatIsDown() throws Exception {
+        try (StateMachineStorage engine = new MemoryEngines().of(DataDir.of(new FaultDisk(), Path.of("/data"), null))) {
+            LogBootstrap.begin(engine);
+            try (ReadView view = engine.openReadView()) {
+                members.load(view);
+            }
+        }
+        addMembers();
+        other.server = "";
+
+        check();
+
+        assertThat(members.commandFormat()).isEqualTo(FORMAT);
     }
 
     @Test
