@@ -53,6 +53,7 @@ public final class ProxyServer {
     private final ScheduledExecutorService timer;
     private final LeaderMonitor leaderMonitor;
     private final Listeners listeners;
+    private final HttpEndpoints http;
     private final MeterRegistry meters;
     private @Nullable ScheduledFuture<?> leaderCheck;
     private boolean metricsStarted;
@@ -112,7 +113,7 @@ public final class ProxyServer {
         GrpcService grpc = new GrpcService(methods, maxMessageBytes, callers);
         JsonGateway gateway = new JsonGateway(methods, maxMessageBytes, callers, member.auth()::takesCertificates);
         ConsolePages pages = new ConsolePages(gateway.forConsole()::answer, config);
-        HttpEndpoints http = new HttpEndpoints(
+        this.http = new HttpEndpoints(
                 member,
                 config,
                 metrics,
@@ -155,6 +156,7 @@ public final class ProxyServer {
             startMetrics();
         }
         listeners.openClients();
+        http.servesClients();
         long millis = config.electionTimeoutMillis();
         leaderCheck = timer.scheduleAtFixedRate(leaderMonitor::check, millis, millis, TimeUnit.MILLISECONDS);
     }

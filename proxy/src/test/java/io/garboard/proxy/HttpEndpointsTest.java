@@ -70,6 +70,18 @@ final class HttpEndpointsTest {
     }
 
     @Test
+    void aMemberIsReadyOnlyOnceItsClientUrlsAreOpen() throws Exception {
+        try (RunningProxy starting = new RunningProxy(config -> config, false)) {
+            assertThat(starting.getMetricsPort("/readyz").contentUtf8()).contains("the client URLs are not open yet");
+            assertThat(starting.getMetricsPort("/livez").status().code()).isEqualTo(200);
+
+            starting.server.start();
+
+            assertThat(starting.getMetricsPort("/readyz").status().code()).isEqualTo(200);
+        }
+    }
+
+    @Test
     void versionIsTold() {
         assertAnswer(
                 PROXY.get("/version"),

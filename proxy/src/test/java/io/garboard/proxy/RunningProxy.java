@@ -38,6 +38,10 @@ final class RunningProxy implements AutoCloseable {
     }
 
     RunningProxy(UnaryOperator<ProxyConfig.Builder> settings) {
+        this(settings, true);
+    }
+
+    RunningProxy(UnaryOperator<ProxyConfig.Builder> settings, boolean opensClientUrls) {
         ProxyConfig.Builder config = ProxyConfig.builder(VERSIONS)
                 .clientUrls(List.of(ListenUrl.parse("http://127.0.0.1:0")))
                 .metricsUrls(List.of(ListenUrl.parse("http://127.0.0.1:0")));
@@ -50,7 +54,11 @@ final class RunningProxy implements AutoCloseable {
                 null,
                 methods -> methods.unary(ConsoleGrpc.getTrafficMethod(), request -> true, console::traffic));
         try {
-            server.start();
+            if (opensClientUrls) {
+                server.start();
+            } else {
+                server.startMetrics();
+            }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

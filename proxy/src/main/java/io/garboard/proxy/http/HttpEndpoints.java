@@ -45,6 +45,7 @@ public final class HttpEndpoints {
     private final SharedCall<byte[]> scrape;
     private final HealthMetrics healthMetrics;
     private final ReadProbe probe;
+    private volatile boolean servesClients;
     private final @Nullable Supplier<String> encryptionTrouble;
     private final Tolerance encryptionTolerance;
     private final @Nullable Supplier<String> selfManagedWait;
@@ -67,6 +68,11 @@ public final class HttpEndpoints {
         this.scrape = new SharedCall<>(() -> CompletableFuture.supplyAsync(scrape::scrape, SCRAPER), BETWEEN_SCRAPES);
         this.healthMetrics = healthMetrics;
         this.probe = new ReadProbe(member.kv(), config.requestTimeoutMillis());
+    }
+
+    /** Until then, {@code /readyz} fails. */
+    public void servesClients() {
+        servesClients = true;
     }
 
     /** What the metrics listener serves. */
@@ -139,7 +145,11 @@ public final class HttpEndpoints {
 
     private CompletableFuture<String> linearizableRead() {
         String reason = member.unavailability();
-        return reason.isEmpty() ? probe.read(false) : CompletableFuture.completedFuture(reason);
+        return reason.isEmpty()
+                ? probe.read(false)
+                        .thenApply(
+                                error -> error.isEmpty() && !servesClients ? "the client URLs are not open yet" : error)
+                : CompletableFuture.completedFuture(reason);
     }
 
     private CompletableFuture<String> noCorruption() {

@@ -24,6 +24,7 @@ import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -37,7 +38,8 @@ public final class MemberAssembly implements ServerAssembly {
     private static final Logger LOG = LoggerFactory.getLogger(MemberAssembly.class);
     private static final long DRAIN_MILLIS = 10_000;
     private static final long HAND_OVER_MILLIS = 2_000;
-    private static final long READY_PAUSE_MILLIS = 1_000;
+    private static final long READY_PAUSE_MILLIS = 250;
+    private static final int READY_ATTEMPTS_PER_LOG = 32;
     private static final long ASK_MILLIS = 10_000;
 
     private final WarmUp warmUp;
@@ -161,14 +163,22 @@ public final class MemberAssembly implements ServerAssembly {
      * takes, and for what they missed.
      */
     private static void awaitReady(RaftMember member) throws InterruptedException {
-        while (true) {
+        CompletableFuture<Void> ready = new CompletableFuture<>();
+        for (int attempt = 0; !ready.isDone(); attempt++) {
+            // A request that was sent before the member had its data is answered only by its timeout, so the next one
+            // does not wait for that.
+            boolean logs = attempt % READY_ATTEMPTS_PER_LOG == 0;
+            var unused = member.ready().whenComplete((nothing, failure) -> {
+                if (failure == null) {
+                    ready.complete(null);
+                } else if (logs && !ready.isDone()) {
+                    LOG.warn("not ready to serve clients yet: {}", String.valueOf(failure));
+                }
+            });
             try {
-                member.ready().get();
-                return;
-            } catch (ExecutionException e) {
-                LOG.warn("not ready to serve clients yet: {}", String.valueOf(e.getCause()));
-                // The answer may have come at once.
-                Thread.sleep(READY_PAUSE_MILLIS);
+                ready.get(READY_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+            } catch (ExecutionException | TimeoutException e) {
+                // The next attempt follows.
             }
         }
     }
