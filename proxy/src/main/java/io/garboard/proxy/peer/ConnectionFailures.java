@@ -34,6 +34,12 @@ final class ConnectionFailures {
         return new LinkError(LinkError.Kind.OTHER, reason);
     }
 
+    static boolean isClosed(Throwable cause) {
+        return cause instanceof ClosedSessionException
+                || cause instanceof ClosedStreamException
+                || cause instanceof ClosedChannelException;
+    }
+
     private static boolean isRefusal(Throwable cause) {
         return cause instanceof ConnectException
                 && String.valueOf(cause.getMessage()).contains("refused");
@@ -58,9 +64,7 @@ final class ConnectionFailures {
 
     static String text(Throwable failure) {
         Throwable cause = root(failure);
-        if (cause instanceof ClosedSessionException
-                || cause instanceof ClosedStreamException
-                || cause instanceof ClosedChannelException) {
+        if (isClosed(cause)) {
             return "the connection was closed";
         }
         String message = cause.getMessage();

@@ -12,6 +12,7 @@ import io.garboard.core.peer.Survey;
 import io.garboard.core.peer.wire.ManagedStatus;
 import io.garboard.proxy.tls.PeerTls;
 import io.garboard.proxy.tls.PeerTlsConfig;
+import io.netty.handler.codec.http2.Http2Exception;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.HashMap;
@@ -70,16 +71,19 @@ public final class PeerSurveys implements AutoCloseable {
         Map<List<String>, ManagedStatus> answers = new LinkedHashMap<>();
         Map<List<String>, String> errors = new HashMap<>();
         boolean tlsFailed = false;
+        boolean foundEtcd = false;
         for (Map.Entry<List<String>, CompletableFuture<ManagedStatus>> call : calls.entrySet()) {
             try {
                 answers.put(call.getKey(), call.getValue().get());
             } catch (ExecutionException e) {
                 Throwable failure = e.getCause() == null ? e : e.getCause();
-                errors.put(call.getKey(), text(failure));
+                String etcd = asEtcd(ConnectionFailures.root(failure), headers);
+                errors.put(call.getKey(), etcd.isEmpty() ? text(failure) : etcd);
+                foundEtcd |= !etcd.isEmpty();
                 tlsFailed |= ConnectionFailures.of(failure).kind() == LinkError.Kind.TLS;
             }
         }
-        return new Survey(answers, errors, tlsFailed);
+        return new Survey(answers, errors, tlsFailed, foundEtcd);
     }
 
     private CompletableFuture<ManagedStatus> ask(String url, RequestHeaders headers) {
@@ -108,7 +112,7 @@ public final class PeerSurveys implements AutoCloseable {
         if (response.status().equals(HttpStatus.NOT_FOUND)) {
             throw refusal("it is starting, or runs without --self-managed");
         } else if (response.status().equals(HttpStatus.UNSUPPORTED_MEDIA_TYPE)) {
-            throw refusal("it runs etcd");
+            throw new UncheckedIOException(new RemoteMembers.EtcdPeerException());
         } else if (!response.status().equals(HttpStatus.OK)) {
             throw refusal(response.status() + "; see its log");
         }
@@ -117,6 +121,16 @@ public final class PeerSurveys implements AutoCloseable {
         } catch (InvalidProtocolBufferException e) {
             throw refusal("it is not a Garboard member");
         }
+    }
+
+    /** etcd's peer port answers HTTP/2 in HTTP/1, takes it for gRPC, or closes the connection. Empty for any other failure. */
+    private static String asEtcd(Throwable cause, RequestHeaders request) {
+        if (cause instanceof Http2Exception || cause.getCause() instanceof RemoteMembers.EtcdPeerException) {
+            return "it still runs etcd";
+        }
+        return request.path().equals(PeerProtocol.IMPORT) && ConnectionFailures.isClosed(cause)
+                ? "it still runs etcd, or rejects this member's certificate"
+                : "";
     }
 
     private static UncheckedIOException refusal(String text) {

@@ -21,6 +21,7 @@ final class EtcdLog implements EtcdWal.EntryConsumer {
     private final List<EtcdWal.Entry> tail = new ArrayList<>();
     private LogPosition last = LogPosition.START;
     private long tailBytes;
+    private long term;
 
     private EtcdLog(long appliedIndex) {
         this.appliedIndex = appliedIndex;
@@ -60,6 +61,16 @@ final class EtcdLog implements EtcdWal.EntryConsumer {
             tail.clear();
             tailBytes = 0;
         }
+    }
+
+    @Override
+    public void term(long current) {
+        term = Math.max(term, current);
+    }
+
+    /** The highest that the member has seen. */
+    long term() {
+        return Math.max(term, last.term());
     }
 
     LogPosition last() {

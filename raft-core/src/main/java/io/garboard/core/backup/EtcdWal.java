@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * record       1 type (1: metadata, 2: entry, 3: hard state, 4: checksum, 5: snapshot), 2 CRC32C of all data so far, 3 data
  * metadata     1 member id, 2 cluster id
  * entry        1 type (1: membership change), 2 term, 3 index, 4 data
- * hard state   3 commit index
+ * hard state   1 term, 3 commit index
  * snapshot     1 index, 2 term
  * </pre>
  *
@@ -60,6 +60,8 @@ final class EtcdWal {
 
         /** The member has taken this snapshot, or received it in place of its log. */
         default void snapshot(LogPosition position) {}
+
+        default void term(long term) {}
     }
 
     private final List<Path> segments;
@@ -136,7 +138,9 @@ final class EtcdWal {
                     UnknownFieldSet entry = message(record, 3);
                     entries.accept(new Entry(number(entry, 1), number(entry, 2), number(entry, 3), bytes(entry, 4)));
                 } else if (type == HARD_STATE) {
-                    commitIndex = number(message(record, 3), 3);
+                    UnknownFieldSet state = message(record, 3);
+                    entries.term(number(state, 1));
+                    commitIndex = number(state, 3);
                 } else if (type == SNAPSHOT) {
                     UnknownFieldSet snapshot = message(record, 3);
                     entries.snapshot(new LogPosition(number(snapshot, 1), number(snapshot, 2)));

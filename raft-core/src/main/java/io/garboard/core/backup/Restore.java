@@ -9,6 +9,7 @@ import io.garboard.core.command.EncryptionState;
 import io.garboard.core.encryption.EncryptionStore;
 import io.garboard.core.mvcc.LoadedKeySpace;
 import io.garboard.core.quota.QuotaStore;
+import io.garboard.core.row.KeyValueRow;
 import io.garboard.core.row.Revision;
 import io.garboard.core.row.RowDecryptor;
 import io.garboard.core.row.RowDecryptor.UnreadableRowException;
@@ -93,7 +94,7 @@ public final class Restore {
     private final List<EncryptionState> encryption = new ArrayList<>();
     private final List<String> warnings = new ArrayList<>();
     private long lastRevision;
-    private boolean keepsAlarms;
+    private boolean imports;
     private @Nullable Workspace workspace;
     private @Nullable SurvivingRows survivors;
 
@@ -131,9 +132,9 @@ public final class Restore {
                 + ": use garboard backup restore");
     }
 
-    /** For a state that moves to this engine and is not set back. */
-    Restore keepingAlarms() {
-        keepsAlarms = true;
+    /** For etcd's own database, which keeps its alarms, and which no hash vouches for. */
+    Restore importing() {
+        imports = true;
         return this;
     }
 
@@ -245,10 +246,15 @@ public final class Restore {
         long before = lastRevision;
         long[] left = {part.database().sizeBytes()};
         boolean[] isWhole = {true};
+        KeyValueRow fields = new KeyValueRow();
+        if (imports) {
+            part.requireKeys();
+        }
         part.database().read(Tables.KEY.name(), (key, value) -> {
             left[0] -= key.length + (long) value.remaining();
             leftBytes.accept(left[0]);
-            long revision = Revision.mainOf(key);
+            long revision =
+                    imports ? part.revision(fields, key, SavedState.bytes(value.duplicate())) : Revision.mainOf(key);
             if (revision > toRevision) {
                 isWhole[0] = false;
             } else if (revision > before) {
@@ -285,7 +291,7 @@ public final class Restore {
         unversioned.warning().ifPresent(warnings::add);
         for (Table table : UNVERSIONED_TABLES) {
             Map<ByteString, ByteString> rows = unversioned.of(table);
-            if (table.equals(Tables.ALARM) && !keepsAlarms) {
+            if (table.equals(Tables.ALARM) && !imports) {
                 // They name members that are gone. The new ones raise their own.
                 after.corruptionWarning().ifPresent(warnings::add);
                 rows.clear();

@@ -12,6 +12,7 @@ import io.garboard.core.command.BackupLineage;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.encryption.EncryptionStore;
 import io.garboard.core.membership.ClusterMemberJson;
+import io.garboard.core.membership.ClusterMembership;
 import io.garboard.core.row.KeyValueRow;
 import io.garboard.core.row.Revision;
 import io.garboard.core.storage.Tables;
@@ -170,9 +171,7 @@ public final class SavedState implements Closeable {
         long[] valueBytes = new long[1];
         long[] revision = new long[1];
         KeyValueRow fields = new KeyValueRow();
-        if (!database.buckets().contains(Tables.KEY.name())) {
-            throw new IOException(path + " is not an etcd snapshot: it has no bucket " + Tables.KEY.name());
-        }
+        requireKeys();
         for (String bucket : database.buckets()) {
             crc.update(bucket.getBytes(US_ASCII));
             boolean isKey = bucket.equals(Tables.KEY.name());
@@ -187,6 +186,12 @@ public final class SavedState implements Closeable {
             });
         }
         return new Summary((int) crc.getValue(), revision[0], rows[0], database.sizeBytes(), valueBytes[0]);
+    }
+
+    void requireKeys() throws IOException {
+        if (!database.buckets().contains(Tables.KEY.name())) {
+            throw new IOException(path + " is not an etcd snapshot: it has no bucket " + Tables.KEY.name());
+        }
     }
 
     /** Counts the keys that exist at the last revision. Not part of {@link #check}, since it holds them all in memory. */
@@ -204,7 +209,8 @@ public final class SavedState implements Closeable {
         return live.size();
     }
 
-    private long revision(KeyValueRow fields, byte[] key, byte[] value) throws IOException {
+    /** Fails if the row is corrupt. */
+    long revision(KeyValueRow fields, byte[] key, byte[] value) throws IOException {
         try {
             if (key.length != REVISION_BYTES && !Revision.isTombstone(key)) {
                 throw new IOException(path + " is corrupt: a row's key is not a revision");
@@ -290,7 +296,7 @@ public final class SavedState implements Closeable {
     }
 
     /**
-     * Writes the same state into another file, with other rows in table key and nothing about encryption. The file is whole
+     * Writes the same state into another file, with other rows in table key and nothing about encryption or the cluster version. The file is whole
      * and on disk when this returns.
      *
      * @param target is not there yet
@@ -336,7 +342,8 @@ public final class SavedState implements Closeable {
             writer.beginBucket(bucket);
             database.read(bucket, (key, value) -> {
                 boolean isKey = bucket.equals(Tables.KEY.name());
-                if (!new String(key, US_ASCII).equals(EncryptionStore.ROW_KEY)) {
+                boolean isVersion = bucket.equals(Tables.CLUSTER.name()) && ClusterMembership.isVersion(key);
+                if (!isVersion && !new String(key, US_ASCII).equals(EncryptionStore.ROW_KEY)) {
                     byte[] row = isKey ? rewriting.rewrite(bytes(value)) : bytes(value);
                     writer.put(key, row.length).put(row);
                 }
@@ -353,7 +360,7 @@ public final class SavedState implements Closeable {
     public long fill(StateMachineStorage engine, long bumpRevisions, LongConsumer leftBytes)
             throws IOException, StorageException {
         Restore restore = new Restore(List.of(() -> this), Long.MAX_VALUE);
-        return (Files.isDirectory(path) ? restore.keepingAlarms() : restore).into(engine, bumpRevisions, leftBytes);
+        return (Files.isDirectory(path) ? restore.importing() : restore).into(engine, bumpRevisions, leftBytes);
     }
 
     BoltFile database() {

@@ -25,9 +25,11 @@ public final class StoppedEtcd {
      * What an import needs besides the database.
      *
      * @param last the end of its log
+     * @param term the highest Raft term that it has seen
      * @param commands encoded; they bring the database up to there
      */
-    public record Log(WalIdentity identity, List<ClusterMember> members, LogPosition last, List<byte[]> commands) {}
+    public record Log(
+            WalIdentity identity, List<ClusterMember> members, LogPosition last, long term, List<byte[]> commands) {}
 
     private StoppedEtcd() {}
 
@@ -88,7 +90,7 @@ public final class StoppedEtcd {
             EtcdLog log = EtcdLog.read(directory, state.appliedIndex());
             List<byte[]> commands = log.commands();
             List<ClusterMember> members = EtcdMembership.read(directory, state.members(), state.appliedIndex());
-            return new Log(new EtcdWal(directory).identity(), members, log.last(), commands);
+            return new Log(new EtcdWal(directory).identity(), members, log.last(), log.term(), commands);
         }
     }
 

@@ -180,6 +180,11 @@ public final class ClusterMembership {
         rows.put(Tables.CLUSTER, DOWNGRADE_KEY, DowngradeJson.encode(targetVersion));
     }
 
+    /** Whether a row of table cluster binds an etcd to a version. It panics on a later one than its own, and decides anew without any. */
+    public static boolean isVersion(byte[] clusterKey) {
+        return Arrays.equals(clusterKey, CLUSTER_VERSION_KEY) || Arrays.equals(clusterKey, DOWNGRADE_KEY);
+    }
+
     private String laterFormat(int format) {
         return "the cluster uses command format " + format + ", but this release supports formats up to " + knownFormat
                 + ": start the release that the other members run";

@@ -236,6 +236,16 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
         }
     }
 
+    /** Makes the first election of a log that was just created end above this term. */
+    public static void raiseTerm(
+            WalEnvironment environment, Path directory, WalIdentity identity, WalOptions options, long term)
+            throws IOException {
+        try (WriteAheadLog log = WriteAheadLog.open(environment, directory, identity, options)) {
+            HardState state = log.hardState();
+            log.append(List.of(), new HardState(Math.max(term, state.term()), 0, state.commitIndex()), true);
+        }
+    }
+
     /** The term of the founding entries. Every elected leader has a higher one. */
     static long foundingTerm(WriteAheadLog log) {
         return log.firstIndex() <= 2 && log.lastIndex() >= 1 ? log.term(1) : 1;

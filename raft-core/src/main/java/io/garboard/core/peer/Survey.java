@@ -15,8 +15,13 @@ import org.jspecify.annotations.Nullable;
  * What other members answered in one round, by their sorted peer URLs. The answers are not of one instant.
  *
  * @param tlsFailed whether one of the errors is that of a TLS handshake, so that a process runs there
+ * @param foundEtcd whether one of them is how etcd's peer port reacts
  */
-public record Survey(Map<List<String>, ManagedStatus> answers, Map<List<String>, String> errors, boolean tlsFailed) {
+public record Survey(
+        Map<List<String>, ManagedStatus> answers,
+        Map<List<String>, String> errors,
+        boolean tlsFailed,
+        boolean foundEtcd) {
 
     public static final Survey NONE = new Survey(Map.of(), Map.of());
 
@@ -26,7 +31,11 @@ public record Survey(Map<List<String>, ManagedStatus> answers, Map<List<String>,
     }
 
     public Survey(Map<List<String>, ManagedStatus> answers, Map<List<String>, String> errors) {
-        this(answers, errors, false);
+        this(answers, errors, false, false);
+    }
+
+    public Survey(Map<List<String>, ManagedStatus> answers, Map<List<String>, String> errors, boolean tlsFailed) {
+        this(answers, errors, tlsFailed, false);
     }
 
     /** Null if there was no answer, or one from a member of another name: its DNS record may be stale. */

@@ -25,7 +25,7 @@ final class BlockReader {
     }
 
     private final Rows rows;
-    private final MessageDigest sha256 = SnapshotFormat.sha256();
+    private final @Nullable MessageDigest sha256;
     /** What is here of the preamble, or of the block that is coming in. Grows to the largest block. */
     private byte[] buffer = new byte[4096];
 
@@ -40,7 +40,17 @@ final class BlockReader {
     private List<TableRows> counts = List.of();
 
     BlockReader(Rows rows) {
+        this(rows, SnapshotFormat.sha256());
+    }
+
+    private BlockReader(Rows rows, @Nullable MessageDigest sha256) {
         this.rows = rows;
+        this.sha256 = sha256;
+    }
+
+    /** For a file whose digest this process has just compared. The blocks' checksums still show what the disk has done to it since. */
+    static BlockReader ofVerified(Rows rows) {
+        return new BlockReader(rows, null);
     }
 
     /** Takes the next bytes; all of them. */
@@ -84,7 +94,9 @@ final class BlockReader {
     }
 
     private void verified() {
-        sha256.update(buffer, 0, filled);
+        if (sha256 != null) {
+            sha256.update(buffer, 0, filled);
+        }
         verifiedBytes += filled;
         filled = 0;
         wanted = SnapshotFormat.BLOCK_PREFIX_BYTES;
@@ -146,7 +158,7 @@ final class BlockReader {
             throw damaged("has a trailer of a wrong length");
         }
         trailer.get(expected);
-        if (!MessageDigest.isEqual(expected, sha256.digest())) {
+        if (sha256 != null && !MessageDigest.isEqual(expected, sha256.digest())) {
             ruined = true;
             throw damaged("does not match its digest");
         }

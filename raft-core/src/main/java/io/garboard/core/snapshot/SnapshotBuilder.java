@@ -69,7 +69,7 @@ final class SnapshotBuilder {
                 loader.put(table, key, value);
             }
         });
-        BlockReader blocks = new BlockReader(rows);
+        BlockReader blocks = BlockReader.ofVerified(rows);
         try {
             readAll(file, blocks, stopping);
             if (!walId.isEmpty()) {

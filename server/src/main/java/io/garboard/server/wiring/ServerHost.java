@@ -1,6 +1,7 @@
 package io.garboard.server.wiring;
 
 import io.garboard.config.ErrorText;
+import io.garboard.core.backup.StoppedEtcd;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.Engines;
@@ -129,7 +130,8 @@ final class ServerHost implements Startup.Host, StoreBackups.Host {
 
     @Override
     public void importEtcd() throws IOException {
-        EtcdImport.check(dir);
+        EtcdImport.checkLayout(dir);
+        StoppedEtcd.lock(dir.root()).close();
         AtomicReference<@Nullable EtcdImport> running = new AtomicReference<>();
         change(() -> activity(running.get()), () -> {
             try (EtcdImport etcd = new EtcdImport(

@@ -52,8 +52,10 @@ public final class EtcdImport implements Waiter<Step>, Closeable {
     private final StoppedEtcd.Log etcd;
     private final ManagedStatus own;
     private final Closeable lock;
+    private boolean mayScan = true;
+    private long revision;
 
-    /** After {@link #check}. Reads all of etcd's data, while the other members still serve. */
+    /** After {@link #checkLayout}. Checks what is known without reading all of etcd's data. */
     public EtcdImport(DataDir dir, String name, Engines engines, Quota quota, StartEnvironment environment)
             throws IOException {
         this.dir = dir;
@@ -64,13 +66,17 @@ public final class EtcdImport implements Waiter<Step>, Closeable {
         this.etcd = StoppedEtcd.log(dir.root());
         this.own = status(name);
         this.lock = StoppedEtcd.lock(dir.root());
-        try (SavedState state = StoppedEtcd.open(dir.root())) {
-            SavedState.Summary summary = state.check();
-            if (etcd.members().size() > 1) {
-                quota.check(VerifiedStorage.rowBytes(summary.rows(), summary.valueBytes()));
-                try (StagedMember trial = StagedMember.beside(dir)) {
-                    createBackend(trial);
-                }
+        try {
+            // Also deletes what an interrupted import has left.
+            try (StagedMember trial = StagedMember.beside(dir)) {
+                createBackend(trial);
+            }
+            // The file is larger than its rows, so they are counted only if it does not fit.
+            if (dir.disk().usableBytes(dir.root())
+                    < ImportSpace.beforehand(
+                            Files.size(dir.path(Name.ETCD_DATABASE)),
+                            etcd.members().size())) {
+                scan();
             }
         } catch (IOException | RuntimeException e) {
             lock.close();
@@ -78,14 +84,24 @@ public final class EtcdImport implements Waiter<Step>, Closeable {
         }
     }
 
+    private void scan() throws IOException {
+        try (SavedState state = StoppedEtcd.open(dir.root())) {
+            SavedState.Summary summary = state.check();
+            long rowBytes = VerifiedStorage.rowBytes(summary.rows(), summary.valueBytes());
+            quota.check(rowBytes);
+            ImportSpace.require(
+                    dir, ImportSpace.beforehand(rowBytes, etcd.members().size()));
+        }
+        mayScan = false;
+    }
+
     /** Refuses a directory that cannot be imported in place. Changes nothing. */
-    public static void check(DataDir dir) throws IOException {
+    public static void checkLayout(DataDir dir) throws IOException {
         Path root = dir.root();
         if (dir.hasOwnWalDirectory()) {
             throw new IOException("etcd's data cannot be imported with --wal-dir: move etcd's WAL files to "
                     + DataDir.of(dir.disk(), root, null).wal() + ", and start without the flag");
         }
-        StoppedEtcd.lock(root).close();
         for (Path part : List.of(dir.path(Name.MEMBER), dir.path(Name.WAL), dir.path(Name.SNAP))) {
             // The new member would silently live on another disk than etcd's.
             if (Files.isSymbolicLink(part)
@@ -139,15 +155,27 @@ public final class EtcdImport implements Waiter<Step>, Closeable {
         }
         Step step = new ImportPolicy(own, survey == null ? Survey.NONE : survey).decide();
         if (step instanceof Step.Wait wait) {
+            // While etcd serves, a fault that is found costs nothing. Later, the import finds it as it reads the data.
+            if (mayScan && survey != null && survey.foundEtcd()) {
+                scan();
+            }
+            mayScan = false;
             log.set(wait.waiting());
             return null;
         }
         log.set(null);
         try (StagedMember made = StagedMember.beside(dir)) {
             EtcdPosition position = step instanceof Step.Join join ? join(made, join.inviter()) : importState(made);
+            LogBootstrap.continueTerm(environment.wal(dir), made.wal(), etcd.identity(), etcd.term());
             new Markers.Wal(dir.disk(), made.wal())
                     .setImported(new LogPosition(position.getIndex(), position.getTerm()));
             new Swap(dir).commitImport();
+        }
+        if (step instanceof Step.Import) {
+            LOG.info(
+                    "imported etcd's data: revision={} laterRequests={}",
+                    revision,
+                    etcd.commands().size());
         }
         return step;
     }
@@ -155,17 +183,14 @@ public final class EtcdImport implements Waiter<Step>, Closeable {
     private EtcdPosition importState(StagedMember made) throws IOException {
         WalIdentity identity = etcd.identity();
         LOG.info("importing etcd's data in {}", dir.root());
-        long revision = made.fill(
+        revision = made.fill(
                 engines, environment.random().nextLong(), environment.random(), (engine, work) -> copy(engine));
         // This member first: a joining one that has only the first entries must not take itself for the only voter.
         List<ClusterMember> founders = etcd.members().stream()
                 .sorted(Comparator.comparing(each -> each.id() != identity.memberId()))
                 .toList();
         LogBootstrap.create(environment.wal(dir), made.wal(), identity, founders, etcd.commands());
-        LOG.info(
-                "imported etcd's data: revision={} laterRequests={}",
-                revision,
-                etcd.commands().size());
+
         return own.getEtcdPosition();
     }
 
@@ -189,13 +214,17 @@ public final class EtcdImport implements Waiter<Step>, Closeable {
     private long copy(StateMachineStorage engine) throws IOException, StorageException {
         AtomicLong step = new AtomicLong();
         try (SavedState state = StoppedEtcd.open(dir.root())) {
-            long revision = state.fill(engine, 0, left -> {
+            long last = state.fill(engine, 0, left -> {
                 if (step.getAndSet(left >> PROGRESS_SHIFT) != left >> PROGRESS_SHIFT) {
                     LOG.info("importing etcd's data: {} MiB left", left >> 20);
                 }
             });
             quota.check(VerifiedStorage.rowBytes(engine));
-            return revision;
+            ImportSpace.require(
+                    dir,
+                    ImportSpace.afterwards(
+                            engine.size().inUseBytes(), etcd.members().size()));
+            return last;
         }
     }
 

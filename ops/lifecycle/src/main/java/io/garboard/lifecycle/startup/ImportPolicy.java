@@ -121,7 +121,7 @@ public record ImportPolicy(ManagedStatus own, Survey peers) {
 
     private String why(ManagedMember member) {
         if (!peers.answers().containsKey(urls(member))) {
-            return "it runs etcd, or is down: " + peers.errors().getOrDefault(urls(member), "not asked yet");
+            return peers.errors().getOrDefault(urls(member), "not asked yet");
         }
         return answer(member) == null ? "it has another member's data, or none" : "it no longer has etcd's data";
     }

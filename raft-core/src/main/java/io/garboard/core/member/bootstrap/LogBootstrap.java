@@ -77,6 +77,12 @@ public final class LogBootstrap {
         NodeLog.createEmpty(environment, directory, identity, WalOptions.DEFAULT.withSmallSegments());
     }
 
+    /** Clients such as Patroni reject a response that has a known cluster id and a lower Raft term. */
+    public static void continueTerm(WalEnvironment environment, Path directory, WalIdentity identity, long term)
+            throws IOException {
+        NodeLog.raiseTerm(environment, directory, identity, WalOptions.DEFAULT.withSmallSegments(), term);
+    }
+
     /** The last index in a stopped member's WAL, or the last that it acknowledged and has lost. */
     public static long lastIndex(WalEnvironment environment, Path directory) throws IOException {
         WalIdentity identity = WriteAheadLog.identity(environment.disk(), directory);
