@@ -74,7 +74,8 @@ final class StateCopy implements ValueTarget {
                 RowCursor current = cursor;
                 if (current != null && current.next()) {
                     key = current.key();
-                    if (BY_NAME.get(next - 1).equals(Tables.CLUSTER) && ClusterMembership.isAboutLog(key)) {
+                    if (BY_NAME.get(next - 1).equals(Tables.CLUSTER)
+                            && (ClusterMembership.isAboutLog(key) || ClusterMembership.isVersion(key))) {
                         continue;
                     }
                     lastRevision = BY_NAME.get(next - 1).equals(Tables.KEY) ? Revision.mainOf(key) : lastRevision;

@@ -27,8 +27,12 @@ public final class MemoryLimit {
 
     /** The container limit from which the launcher derives a heap for twice the present use. */
     public long suggestedContainerBytes() {
-        long heapMib =
-                HeapShare.heapBytes(Math.max(6 * usedBytes(), 3 * (usedBytes() + heap.borrowedByClients()))) >> 20;
+        return suggestedContainerBytes(usedBytes(), heap.borrowedByClients());
+    }
+
+    /** The same for an index of this size. */
+    public static long suggestedContainerBytes(long usedBytes, long borrowedByClients) {
+        long heapMib = HeapShare.heapBytes(Math.max(6 * usedBytes, 3 * (usedBytes + borrowedByClients))) >> 20;
         long containerMib = Math.max(heapMib * 5 / 2, (heapMib + 120) * 4 / 3);
         return ((containerMib + 127) / 128 * 128) << 20;
     }

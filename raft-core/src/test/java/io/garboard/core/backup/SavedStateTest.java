@@ -167,8 +167,8 @@ class SavedStateTest {
         try (ReadView view = restored.openReadView()) {
             older.load(view);
         }
-        assertThat(older.clusterVersion()).isEqualTo("3.6.0");
-        assertThat(older.downgradeTarget()).isEqualTo("3.6.0");
+        assertThat(older.clusterVersion()).isEmpty();
+        assertThat(older.downgradeTarget()).isEmpty();
         assertThat(older.commandFormat()).isEqualTo(1);
     }
 

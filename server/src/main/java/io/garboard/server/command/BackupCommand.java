@@ -132,6 +132,43 @@ final class BackupCommand {
         }
     }
 
+    /** Which state is meant. */
+    static final class PointFlags {
+
+        @Option(
+                names = "--to",
+                paramLabel = "TIME",
+                description = "The point in time to restore, such as 2026-12-17T09:30:00Z. Default: the latest.")
+        private @Nullable String time;
+
+        @Option(
+                names = "--to-revision",
+                converter = RevisionConverter.class,
+                paramLabel = "N",
+                description = "The revision to restore.")
+        private long revision;
+
+        boolean isGiven() {
+            return time != null || revision != 0;
+        }
+
+        RestoreTarget target(Output output) {
+            if (revision < 0 || (revision > 0 && time != null)) {
+                throw output.misuse("give either --to or --to-revision, which is above 0");
+            } else if (time != null) {
+                return new RestoreTarget.AtTime(instant(time, output));
+            }
+            return revision > 0 ? new RestoreTarget.AtRevision(revision) : new RestoreTarget.Newest();
+        }
+    }
+
+    static String restoring(RestorePlan plan) {
+        return "restoring revision " + plan.revision() + " of cluster "
+                + Long.toHexString(plan.end().history().clusterId()) + " from "
+                + plan.chain().size() + " files, as of " + plan.end().time() + ", timeline "
+                + plan.history().timeline();
+    }
+
     @Command(description = "List the revisions and times that can be restored.")
     void list(
             @Mixin Output output,
@@ -160,9 +197,13 @@ final class BackupCommand {
         }
     }
 
-    private static void report(Output output, ChainReader.Result result) {
+    static void warn(Output output, ChainReader.Result result) {
         result.plan().warnings().forEach(output::warn);
         result.plan().shortfall().ifPresent(text -> output.warn(text + ": any writes in between are lost"));
+    }
+
+    private static void report(Output output, ChainReader.Result result) {
+        warn(output, result);
         if (!result.neededKeys().isEmpty()) {
             output.line("encrypted values need --encryption-config with " + String.join(" and ", result.neededKeys()));
         }
@@ -254,39 +295,16 @@ final class BackupCommand {
     @Command(
             description = "Restore a backup into a new data directory. Run it for each member of the new cluster,"
                     + " with the same revision.")
-    void restore(
-            @Mixin Output output,
-            @Mixin StoreFlags flags,
-            @Option(
-                            names = "--to",
-                            paramLabel = "TIME",
-                            description =
-                                    "The point in time to restore, such as 2026-12-17T09:30:00Z. Default: the latest.")
-                    @Nullable
-                    String time,
-            @Option(
-                            names = "--to-revision",
-                            converter = RevisionConverter.class,
-                            paramLabel = "N",
-                            description = "The revision to restore.")
-                    long revision,
-            @Mixin NewMember member)
+    void restore(@Mixin Output output, @Mixin StoreFlags flags, @Mixin PointFlags point, @Mixin NewMember member)
             throws IOException {
         OptionalLong given = member.bump(output);
-        if (revision < 0 || (revision > 0 && time != null)) {
-            throw output.misuse("give either --to or --to-revision, which is above 0");
-        }
+        RestoreTarget target = point.target(output);
         try (BackupStore store =
                 flags.open(member.config().pluginDir(), member.config().backupConfig())) {
             Catalog catalog = Catalog.read(store);
-            RestoreTarget target = time != null
-                    ? new RestoreTarget.AtTime(instant(time, output))
-                    : revision > 0 ? new RestoreTarget.AtRevision(revision) : new RestoreTarget.Newest();
+
             RestorePlan plan = RestorePlan.of(catalog, flags.candidates(store, catalog), target);
-            output.line("restoring revision " + plan.revision() + " of cluster "
-                    + Long.toHexString(plan.end().history().clusterId()) + " from "
-                    + plan.chain().size() + " files, as of " + plan.end().time() + ", timeline "
-                    + plan.history().timeline());
+            output.line(restoring(plan));
             RevisionBump needed = RevisionBump.of(catalog, RestoreRecord.read(store), plan.revision());
             long bump = given.orElseGet(needed::auto);
             ChainReader.Result result;

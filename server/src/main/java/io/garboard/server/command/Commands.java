@@ -102,6 +102,7 @@ public final class Commands implements Runnable {
         all.put("history", HistoryCommand::new);
         all.put("undelete", UndeleteCommand::new);
         all.put("keyring", KeyringCommand::new);
+        all.put("preflight", PreflightCommand::new);
         all.put("migrate", MigrateCommand::new);
         all.put("space", SpaceCommand::new);
         all.put("top", TopCommand::new);

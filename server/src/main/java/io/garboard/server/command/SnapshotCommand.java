@@ -6,13 +6,11 @@ import io.garboard.core.backup.SavedState;
 import io.garboard.core.backup.SavedState.Summary;
 import io.garboard.lifecycle.restore.Restoration;
 import io.garboard.server.wiring.OfflineRestore;
-import io.garboard.server.wiring.SnapshotDecryption;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -21,7 +19,7 @@ import picocli.CommandLine.Parameters;
 /**
  * {@code garboard snapshot …}: saves a member's state, and makes a member of it again. Flags and output are etcdutl's.
  */
-@Command(name = "snapshot", description = "Save, inspect and restore snapshots.")
+@Command(name = "snapshot", description = "Save, inspect and restore snapshots.", subcommands = DecryptCommand.class)
 final class SnapshotCommand {
 
     private static final String FILE = "A snapshot of Garboard or etcd.";
@@ -162,35 +160,5 @@ final class SnapshotCommand {
                         .put("file", file.toString())
                         .put("dataDir", member.dataDir())
                         .put("revision", revision));
-    }
-
-    @Command(description = "Write a decrypted copy of a snapshot, for etcd. The copy has all Secrets in plaintext.")
-    void decrypt(
-            @Mixin Output output,
-            @Parameters(paramLabel = "FILE", description = FILE) Path file,
-            @Parameters(paramLabel = "PLAIN-FILE", description = "The output file, which must not exist.") Path target,
-            @Option(
-                            names = "--encryption-config",
-                            paramLabel = "FILE",
-                            required = true,
-                            description = "The encryption config of the server or proxy.")
-                    Path encryptionConfig,
-            @Option(names = "--plugin-dir", paramLabel = "DIR", description = "Directory of key service plugins.")
-                    @Nullable
-                    Path pluginDir,
-            @Option(
-                            names = "--keep-proxy-encryption",
-                            description = "Decrypt only what the server encrypted, not what a proxy did.")
-                    boolean keepProxyEncryption)
-            throws IOException {
-        long values = output.await(() -> keepProxyEncryption
-                ? SnapshotDecryption.keepingProxies(file, target, encryptionConfig, pluginDir)
-                : SnapshotDecryption.run(file, target, encryptionConfig, pluginDir));
-        String state = keepProxyEncryption
-                ? " is in clear except for values that a proxy encrypted"
-                : " has everything in clear";
-        output.result(
-                target + state + ": decrypted=" + values,
-                Output.object().put("file", target.toString()).put("decrypted", values));
     }
 }

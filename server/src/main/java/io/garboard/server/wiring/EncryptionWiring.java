@@ -4,7 +4,6 @@ import io.garboard.backup.Evidence;
 import io.garboard.config.YamlSection.InvalidConfigException;
 import io.garboard.console.health.Problem;
 import io.garboard.console.health.ProblemCode;
-import io.garboard.core.backup.SavedState;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.row.RowDecryptor;
@@ -81,23 +80,6 @@ final class EncryptionWiring implements AutoCloseable {
             return config;
         } catch (InvalidConfigException e) {
             throw new StartException("--encryption-config: " + e.getMessage(), e);
-        }
-    }
-
-    /** {@code snapshot decrypt}; returns how many values were encrypted. */
-    static long decrypt(SavedState from, Path to, Path configuration, KeyServiceCatalog keyServices)
-            throws IOException {
-        try {
-            EncryptionConfig config = new EncryptionConfigFile(keyServices).read(configuration);
-            try (KeyServices service = keyServices.openAll(config.keyService())) {
-                KeyringEditor keys = new KeyringEditor(service, new SecureRandom(), InstantSource.system());
-                StateDecryption decryption = StateDecryption.of(from.encryption(), keys);
-                from.copy(to, decryption::decrypt);
-                // Each row is asked for twice: once to count pages.
-                return decryption.decrypted() / 2;
-            }
-        } catch (InvalidConfigException | KeyServiceException e) {
-            throw new IOException("--encryption-config: " + e.getMessage(), e);
         }
     }
 

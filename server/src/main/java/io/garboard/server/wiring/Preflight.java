@@ -33,7 +33,7 @@ import java.util.stream.Collectors;
  * start tries its ports and TLS files, so that one that fails on them has not bootstrapped a cluster.
  */
 final class Preflight {
-    private static final WalIdentity ANY_MEMBER = new WalIdentity(1, 1);
+    static final WalIdentity ANY_MEMBER = new WalIdentity(1, 1);
     private static final String UNCHANGED = ". The data is unchanged: fix this, and restart";
 
     private Preflight() {}
@@ -54,21 +54,25 @@ final class Preflight {
         config.proxy().generateCertificates();
         ProxyConfig api = config.proxy().api();
         PeerConfig peers = config.proxy().peers(ANY_MEMBER);
-        List<TlsFile> files = TlsFile.of(config);
+        if (loadsTls || !TlsFile.of(config).stream().map(TlsFile::path).allMatch(Files::isReadable)) {
+            checkTlsFiles(config);
+        }
+        checkListeners(api, peers);
+    }
+
+    /** The error names the flag. */
+    static void checkTlsFiles(ServerConfig config) throws IOException {
         try {
-            if (loadsTls || !files.stream().map(TlsFile::path).allMatch(Files::isReadable)) {
-                checkTls(api, peers);
-            }
+            checkTls(config.proxy().api(), config.proxy().peers(ANY_MEMBER));
         } catch (IOException e) {
             String text = String.valueOf(e.getMessage());
-            String flags = files.stream()
+            String flags = TlsFile.of(config).stream()
                     .filter(file -> text.contains(file.path().toString()))
                     .map(TlsFile::flag)
                     .distinct()
                     .collect(Collectors.joining(", "));
             throw flags.isEmpty() ? e : new IOException(flags + ": " + text, e);
         }
-        checkListeners(api, peers);
     }
 
     /** @param inUseBytes of the copy that is about to replace the data */
@@ -85,7 +89,7 @@ final class Preflight {
     }
 
     /** A member starts without its key service, but does not become ready. */
-    private static void checkEncryption(ServerConfig config) throws StartException, IOException {
+    static void checkEncryption(ServerConfig config) throws StartException, IOException {
         KeyServiceCatalog catalog = EncryptionWiring.keyServices(config.encryptionConfig(), config.pluginDir());
         EncryptionConfig encryption = EncryptionWiring.read(
                 config.encryptionConfig(), catalog, config.core().kubernetes());

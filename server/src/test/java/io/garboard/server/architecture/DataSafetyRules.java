@@ -42,7 +42,7 @@ class DataSafetyRules {
                     "io.garboard.server.history")
             .and()
             .haveNameNotMatching(
-                    ".*\\.(Swap|InstallMarker|IncomingFiles|OutgoingSnapshots|Preflight|BackupRestoration|SnapshotDecryption)(\\$.*)?")
+                    ".*\\.(Swap|InstallMarker|IncomingFiles|OutgoingSnapshots|Preflight|BackupRestoration|ScratchMember)(\\$.*)?")
             .should()
             .callMethodWhere(DELETES_OR_MOVES);
 
@@ -51,7 +51,7 @@ class DataSafetyRules {
             .that()
             .resideInAnyPackage(MEMBER)
             .and()
-            .haveNameNotMatching(".*\\.(Swap|Disk|FileDisk)")
+            .haveNameNotMatching(".*\\.(Swap|Disk|FileDisk|ScratchMember)")
             .should()
             .callMethodWhere(DescribedPredicate.describe(
                     "deletes a tree", call -> call.getName().equals("deleteTree")));

@@ -186,7 +186,7 @@ final class ProxyKeyringTest {
                 "keyService: {provider: local, keyFile: " + directory.resolve("kek") + "}");
         Path plain = directory.resolve("plain.db");
 
-        assertThat(SnapshotDecryption.run(snapshot(), plain, config, null)).isEqualTo(3);
+        assertThat(decrypt(plain, config)).isEqualTo(3);
         try (SavedState result = SavedState.open(plain, false)) {
             assertThat(KeyHistory.read(result, copyFromUtf8(SECRET)))
                     .extracting(row -> row.getValue().toStringUtf8())
@@ -196,8 +196,7 @@ final class ProxyKeyringTest {
 
         Files.delete(plain);
         upstream.compact();
-        assertThatThrownBy(() -> SnapshotDecryption.run(snapshot(), plain, config, null))
-                .hasMessageContainingAll("saved.db", "epoch 2", "not in the snapshot");
+        assertThatThrownBy(() -> decrypt(plain, config)).hasMessageContainingAll("epoch 2", "not in the snapshot");
         assertThat(plain).doesNotExist();
     }
 
@@ -215,5 +214,11 @@ final class ProxyKeyringTest {
         }
         stream.close();
         return Files.write(directory.resolve("saved.db"), file.toByteArray());
+    }
+
+    private long decrypt(Path plain, Path config) throws Exception {
+        try (SavedState state = SavedState.open(snapshot(), false)) {
+            return SnapshotDecryption.run(state, plain, new SnapshotDecryption.Keys(config, null, false));
+        }
     }
 }

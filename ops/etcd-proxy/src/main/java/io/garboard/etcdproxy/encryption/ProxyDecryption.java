@@ -18,6 +18,8 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decrypts the rows of a snapshot that proxies encrypted. Their keyring is an ordinary key, so any of its revisions in the
@@ -25,7 +27,7 @@ import java.util.Map;
  */
 public final class ProxyDecryption {
 
-    private final KeyringEditor keys;
+    private final @Nullable KeyringEditor keys;
     private final ValueCipher cipher = new ValueCipher(new SecureRandom());
 
     /** Newest first: the key service may have dropped the key that wrapped an older one. */
@@ -33,8 +35,11 @@ public final class ProxyDecryption {
 
     private final Map<CiphertextHeader, UnwrappedKeyring> unwrapped = new HashMap<>();
 
-    /** @param states the values that {@link ProxyKeys#ENCRYPTION} has in the snapshot, oldest first */
-    public ProxyDecryption(List<ByteString> states, KeyringEditor keys) {
+    /**
+     * @param states the values that {@link ProxyKeys#ENCRYPTION} has in the snapshot, oldest first
+     * @param keys null only if all of those are empty
+     */
+    public ProxyDecryption(List<ByteString> states, @Nullable KeyringEditor keys) {
         this.keys = keys;
         for (ByteString state : states) {
             try {
@@ -83,7 +88,8 @@ public final class ProxyDecryption {
                         () -> new IOException(needs + ", which is not in the snapshot. Restore the proxies' keyring"
                                 + " (\"Lost keyring\" in docs/migration.md) and save a new snapshot,"
                                 + " or use --keep-proxy-encryption to leave such values as they are"));
-        found = UnwrappedKeyring.unwrap(keyring, UnwrappedKeyring.stillWrapped(keyring), keys::unwrap);
+        found = UnwrappedKeyring.unwrap(
+                keyring, UnwrappedKeyring.stillWrapped(keyring), Objects.requireNonNull(keys)::unwrap);
         KeyServiceException failure = found.failure(header.epoch()).orElse(null);
         if (failure != null) {
             throw new IOException(

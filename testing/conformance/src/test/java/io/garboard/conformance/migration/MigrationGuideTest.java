@@ -121,7 +121,7 @@ class MigrationGuideTest {
                             url(4379),
                             "--name node1",
                             "--name node1 --successor=" + url(2379)));
-            Runbook back = Runbook.section("migration.md", "From Garboard to etcd");
+            Runbook back = Runbook.section("back-to-etcd.md", "Without downtime");
             run(back);
             run(back);
             Process migrate = start(back, Map.of());

@@ -129,7 +129,7 @@ class ReleasedDataTest {
         assertThat(Secrets.filesWithNeedle(server.dataDirectory())).isEmpty();
     }
 
-    private static void tar(Object... arguments) throws Exception {
+    static void tar(Object... arguments) throws Exception {
         Process tar = new ProcessBuilder(
                         Stream.concat(Stream.of("tar"), Stream.of(arguments).map(String::valueOf))
                                 .toList())

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 import io.garboard.conformance.harness.ClusterProcesses;
 import io.garboard.conformance.harness.Etcdctl;
 import io.garboard.conformance.harness.ServerProcess;
+import io.garboard.conformance.harness.Tool;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -127,6 +128,75 @@ class EtcdImportTest {
         try (ClusterProcesses etcd = ClusterProcesses.launch(ETCD, 2)) {
             assertThat(refusal(etcd.newcomer(GARBOARD_LMDB, List.copyOf(etcd.members())), null))
                     .contains("cannot mix", "garboard migrate");
+        }
+    }
+
+    /** The learner is what a failed join leaves behind. */
+    @Test
+    void theTermGoesOnAndAQuorumTakesAuthenticatedWrites() throws Exception {
+        try (ServerProcess server = ServerProcess.launch(ETCD, "--bcrypt-cost=4")) {
+            MemberState.fill(server);
+            MemberState.etcdctl(
+                    server, "member add absent --learner --peer-urls=http://127.0.0.1:" + ServerProcess.somePort());
+            for (int restarts = 0; restarts < 3; restarts++) {
+                server.stop();
+                start(server, ETCD);
+            }
+            long before = term(server);
+            server.stop();
+
+            start(server, null);
+
+            assertThat(MemberState.etcdctl(server, "put later 1")).isEqualTo("OK\n");
+            assertThat(term(server)).isGreaterThan(before);
+        }
+    }
+
+    private static long term(ServerProcess server) throws Exception {
+        return Long.parseLong(
+                MemberState.etcdctl(server, "get any -w fields").replaceFirst("(?s).*\"RaftTerm\" : (\\d+).*", "$1"));
+    }
+
+    @Test
+    void preflightNamesEachFaultBesideARunningEtcd(@TempDir Path directory) throws Exception {
+        try (ServerProcess server = ServerProcess.launch(ETCD)) {
+            String manifest = """
+                    spec:
+                      containers:
+                      - name: etcd
+                        command: [etcd, --data-dir=/var/lib/etcd, %s]
+                        resources: {limits: {memory: %s}}
+                        volumeMounts: [{name: data, mountPath: /var/lib/etcd}]
+                      volumes: [{name: data, hostPath: {path: %s}}]
+                    """;
+            Path file = directory.resolve("etcd.yaml");
+            String[] command = {"preflight", "--manifest=" + file, "--endpoints=" + server.endpoint()};
+            Files.writeString(file, manifest.formatted("--name=m", "1Gi", server.dataDirectory()));
+            assertThat(Tool.GARBOARD.output(command))
+                    .doesNotContain("FAIL")
+                    .contains("ok    disk space", "Ready for the import");
+
+            Files.writeString(
+                    file,
+                    manifest.formatted(
+                            "--quota-backend-bytes=1, --cert-file=/absent.crt, --key-file=/absent.key, --wal-dir=/absent",
+                            "100Mi",
+                            server.dataDirectory()));
+            var refused = Tool.GARBOARD.run(command);
+            assertThat(refused.exitCode()).isEqualTo(4);
+            assertThat(refused.out())
+                    .contains(
+                            "FAIL  certificates: --cert-file",
+                            "FAIL  data directory",
+                            "raise --quota-backend-bytes",
+                            "raise the memory limit");
+
+            Files.writeString(file, manifest.formatted("--no-such-flag", "1Gi", server.dataDirectory()));
+            new Etcdctl(server.endpoint())
+                    .insist("member", "add", "dead", "--peer-urls=http://127.0.0.1:" + ServerProcess.somePort());
+            assertThat(Tool.GARBOARD.run(command).out())
+                    .contains("FAIL  flags", "no-such-flag", "etcdctl member remove");
+            assertThat(server.dataDirectory().toFile().list()).containsExactly("member");
         }
     }
 }

@@ -1,0 +1,134 @@
+package io.garboard.server.command;
+
+import io.garboard.backup.Catalog;
+import io.garboard.backup.RestorePlan;
+import io.garboard.core.backup.SavedState;
+import io.garboard.core.datadir.DataDir;
+import io.garboard.lifecycle.restore.BackupRestoration;
+import io.garboard.lifecycle.startup.DirState;
+import io.garboard.server.launch.DataDirectory;
+import io.garboard.server.wiring.ScratchMember;
+import io.garboard.server.wiring.SnapshotDecryption;
+import io.garboard.spi.backup.BackupStore;
+import java.io.IOException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code garboard snapshot decrypt}: the way back to etcd, for which no member has to run. */
+@Command(
+        name = "decrypt",
+        description =
+                "Write a snapshot that etcd restores, from a snapshot, a stopped member's data directory or the automatic backups."
+                        + " It has all Secrets in plaintext.")
+final class DecryptCommand implements Callable<Integer> {
+
+    @Mixin
+    private final Output output = new Output();
+
+    @Mixin
+    private final BackupCommand.StoreFlags backups = new BackupCommand.StoreFlags();
+
+    @Parameters(
+            arity = "1..2",
+            paramLabel = "[SOURCE] PLAIN-FILE",
+            hideParamSyntax = true,
+            description =
+                    "A snapshot or data directory of Garboard or etcd, unless --backup-config is given; and the output file, which must not exist.")
+    private List<Path> paths = new ArrayList<>();
+
+    @Option(
+            names = "--encryption-config",
+            paramLabel = "FILE",
+            description = "The encryption config of the server or proxy. It is read only if the data is encrypted.")
+    private @Nullable Path encryptionConfig;
+
+    @Option(names = "--plugin-dir", paramLabel = "DIR", description = "Directory of plugins.")
+    private @Nullable Path pluginDir;
+
+    @Option(
+            names = "--keep-proxy-encryption",
+            description = "Decrypt only what the server encrypted, not what a proxy did.")
+    private boolean keepProxyEncryption;
+
+    @Option(
+            names = "--wal-dir",
+            paramLabel = "DIR",
+            description = "Of a data directory, as the member was started with.")
+    private @Nullable Path walDir;
+
+    @Option(
+            names = "--backend-option",
+            paramLabel = "KEY=VALUE",
+            description = "Of a data directory, as the member was started with.")
+    private List<String> backendOptions = new ArrayList<>();
+
+    @Mixin
+    private final BackupCommand.PointFlags point = new BackupCommand.PointFlags();
+
+    @Override
+    public Integer call() throws IOException {
+        if (paths.size() != (backups.isGiven() ? 1 : 2)) {
+            throw output.misuse("give SOURCE and PLAIN-FILE, or --backup-config and PLAIN-FILE");
+        } else if (!backups.isGiven() && (backups.choosesHistory() || point.isGiven())) {
+            throw output.misuse("--to, --to-revision, --cluster and --timeline need --backup-config");
+        }
+        Path target = paths.get(paths.size() - 1);
+        if (Files.exists(target)) {
+            throw new FileAlreadyExistsException(target.toString());
+        }
+        long values = output.await(() -> write(paths.get(0), target));
+        String state = keepProxyEncryption
+                ? " is in clear except for values that a proxy encrypted"
+                : " has everything in clear";
+        output.result(
+                target + state + ": decrypted=" + values,
+                Output.object().put("file", target.toString()).put("decrypted", values));
+        return 0;
+    }
+
+    private long write(Path source, Path target) throws IOException {
+        SnapshotDecryption.Keys keys = new SnapshotDecryption.Keys(encryptionConfig, pluginDir, keepProxyEncryption);
+        // A container's /tmp may be small, or count as memory.
+        Path volume = Objects.requireNonNull(target.toAbsolutePath().getParent());
+        DataDir stopped = DataDirectory.at(source, walDir);
+        if (!backups.isGiven() && !(Files.isDirectory(source) && DirState.isGarboards(stopped))) {
+            try (SavedState state = SavedState.open(source, false, volume)) {
+                return SnapshotDecryption.run(state, target, keys);
+            }
+        }
+        List<String> flags = new ArrayList<>();
+        backendOptions.forEach(option -> flags.add("--backend-option=" + option));
+        if (pluginDir != null) {
+            flags.add("--plugin-dir=" + pluginDir);
+        }
+        try (ScratchMember member = new ScratchMember(volume, flags)) {
+            if (backups.isGiven()) {
+                restore(member);
+            } else {
+                member.copy(stopped);
+            }
+            try (SavedState state = member.snapshot()) {
+                return SnapshotDecryption.run(state, target, keys);
+            }
+        }
+    }
+
+    private void restore(ScratchMember member) throws IOException {
+        try (BackupStore store = backups.open(pluginDir)) {
+            Catalog catalog = Catalog.read(store);
+            RestorePlan plan = RestorePlan.of(catalog, backups.candidates(store, catalog), point.target(output));
+            output.line(BackupCommand.restoring(plan));
+            BackupCommand.warn(output, BackupRestoration.run(member.restoration(), store, plan, 0, left -> {}));
+        }
+    }
+}

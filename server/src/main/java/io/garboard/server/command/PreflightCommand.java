@@ -1,0 +1,204 @@
+package io.garboard.server.command;
+
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.google.protobuf.ByteString;
+import com.sun.management.OperatingSystemMXBean;
+import io.garboard.client.MemberClient;
+import io.garboard.config.ErrorText;
+import io.garboard.etcd.rpc.ClusterGrpc;
+import io.garboard.etcd.rpc.KVGrpc;
+import io.garboard.etcd.rpc.MaintenanceGrpc;
+import io.garboard.etcd.rpc.Member;
+import io.garboard.etcd.rpc.MemberListResponse;
+import io.garboard.etcd.rpc.RangeRequest;
+import io.garboard.etcd.rpc.RangeResponse;
+import io.garboard.etcd.rpc.StatusResponse;
+import io.garboard.server.config.ConfigException;
+import io.garboard.server.config.ConfigLoader;
+import io.garboard.server.config.PodManifest;
+import io.garboard.server.config.ServerConfig;
+import io.garboard.server.flags.FlagException;
+import io.garboard.server.wiring.ImportChecks;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code garboard preflight}: whether the etcd on this node can be imported, while it still serves. */
+@Command(
+        name = "preflight",
+        description = {
+            "Check beside a running etcd whether Garboard can import it on this node. Changes nothing.",
+            "The exit code is 0 if all checks pass, and 4 if one fails."
+        })
+final class PreflightCommand implements Callable<Integer> {
+
+    private static final int FAILED = 4;
+
+    @Mixin
+    private final MemberConnection connection = new MemberConnection();
+
+    @Mixin
+    private final Output output = new Output();
+
+    @Option(names = "--manifest", paramLabel = "FILE", description = "The manifest of etcd's static Pod.")
+    private @Nullable Path manifest;
+
+    @Option(names = "--config-file", paramLabel = "FILE", description = "etcd's config file.")
+    private @Nullable Path configFile;
+
+    private final ObjectNode json = Output.object();
+    private final ArrayNode checks = json.putArray("checks");
+    private boolean hasFailed;
+    private @Nullable ServerConfig config;
+    private List<Member> members = List.of();
+
+    /** Of the largest member, since any may be the one whose data is imported. */
+    private long dataBytes;
+
+    private interface Check {
+        String run() throws IOException;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        if ((manifest == null) == (configFile == null)) {
+            throw output.misuse("give either --manifest or --config-file");
+        }
+        PodManifest pod = manifest != null
+                ? PodManifest.read(manifest)
+                : new PodManifest(List.of("--config-file=" + configFile), Map.of(), 0);
+        check("flags", () -> flags(pod));
+        check("members", this::members);
+        if (config != null) {
+            ImportChecks local = new ImportChecks(config);
+            check("certificates", () -> local.certificates(Instant.now()));
+            check("data directory", local::dataDirectory);
+            // Otherwise the check of the members has failed.
+            if (dataBytes > 0) {
+                check("disk space", () -> local.diskSpace(dataBytes, members.size()));
+                check("quota", () -> local.quota(dataBytes));
+                check("memory", () -> local.memory(keys(), memoryBytes(pod)));
+            }
+        }
+        output.result(
+                hasFailed ? "Not ready: correct what has failed, and run this again" : "Ready for the import",
+                json.put("ready", !hasFailed));
+        return hasFailed ? FAILED : 0;
+    }
+
+    private void check(String name, Check check) {
+        String text;
+        boolean passed = false;
+        try {
+            text = check.run();
+            passed = true;
+        } catch (IOException | IllegalArgumentException e) {
+            text = ErrorText.of(e);
+            hasFailed = true;
+        }
+        output.line((passed ? "ok    " : "FAIL  ") + name + ": " + text);
+        checks.addObject().put("name", name).put("passed", passed).put("text", text);
+    }
+
+    private String flags(PodManifest pod) throws IOException {
+        try {
+            ServerConfig parsed = ConfigLoader.validate(ConfigLoader.parse(pod.arguments(), pod.environment()));
+            config = parsed;
+            parsed.warnings().forEach(output::warn);
+            return new ImportChecks(parsed).flags();
+        } catch (ConfigException | FlagException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
+    /** Each member is asked at its own client URL. The import waits for every voter. */
+    private String members() throws IOException {
+        MemberListResponse.Builder list = MemberListResponse.newBuilder();
+        try (MemberClient client = connection.open()) {
+            client.call(ClusterGrpc.getMemberListMethod().getFullMethodName(), list::mergeFrom);
+            var unused = status(client);
+        } catch (IOException e) {
+            throw new IOException(
+                    "etcd does not answer, so disk space, quota and memory are not checked. Give --endpoints and the client certificate: "
+                            + ErrorText.of(e),
+                    e);
+        }
+        members = list.getMembersList();
+        List<String> faults = new ArrayList<>();
+        for (Member member : members) {
+            String fault = member.getIsLearner() ? "" : fault(member);
+            if (!fault.isEmpty()) {
+                faults.add(fault);
+            }
+        }
+        if (!faults.isEmpty()) {
+            throw new IOException(String.join("; ", faults));
+        }
+        return "every voter answers";
+    }
+
+    /** Empty if it answers, and has no alarm. */
+    private String fault(Member member) {
+        String id = Long.toHexString(member.getID());
+        String name = member.getName().isEmpty() ? id : member.getName();
+        String error = "it has never run";
+        if (member.getClientURLsCount() > 0) {
+            try (MemberClient client = connection.open(String.join(",", member.getClientURLsList()))) {
+                StatusResponse status = status(client);
+                if (status.getHeader().getMemberId() == member.getID()) {
+                    return status.getErrorsCount() == 0
+                            ? ""
+                            : name + " reports " + status.getErrorsList() + ": resolve that with etcd first";
+                }
+                // Each advertises a loopback URL, so only its own node can tell.
+                output.warn(name + " cannot be reached from here: run this on its node too");
+                return "";
+            } catch (IOException e) {
+                error = ErrorText.of(e);
+            }
+        }
+        return name + " does not answer (" + error
+                + "), and the import would wait for it: start it, or run etcdctl member remove " + id;
+    }
+
+    private StatusResponse status(MemberClient client) throws IOException {
+        StatusResponse.Builder status = StatusResponse.newBuilder();
+        client.call(MaintenanceGrpc.getStatusMethod().getFullMethodName(), status::mergeFrom);
+        dataBytes = Math.max(dataBytes, status.getDbSizeInUse());
+        return status.build();
+    }
+
+    private long keys() throws IOException {
+        ByteString all = ByteString.copyFrom(new byte[1]);
+        RangeResponse.Builder response = RangeResponse.newBuilder();
+        try (MemberClient client = connection.open()) {
+            client.call(
+                    KVGrpc.getRangeMethod().getFullMethodName(),
+                    RangeRequest.newBuilder()
+                            .setKey(all)
+                            .setRangeEnd(all)
+                            .setCountOnly(true)
+                            .setSerializable(true)
+                            .build(),
+                    response::mergeFrom);
+        }
+        return response.getCount();
+    }
+
+    private static long memoryBytes(PodManifest pod) {
+        return pod.memoryLimitBytes() > 0
+                ? pod.memoryLimitBytes()
+                : ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class)
+                        .getTotalMemorySize();
+    }
+}

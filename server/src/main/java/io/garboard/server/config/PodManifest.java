@@ -1,0 +1,112 @@
+package io.garboard.server.config;
+
+import io.garboard.config.TextFiles;
+import io.garboard.config.YamlSection;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * What a static Pod's manifest gives its etcd, as a process on the node sees it.
+ *
+ * @param arguments with each path in a hostPath volume replaced by the node's
+ * @param memoryLimitBytes 0 for none
+ */
+public record PodManifest(List<String> arguments, Map<String, String> environment, long memoryLimitBytes) {
+
+    private static final Pattern QUANTITY = Pattern.compile("(\\d+(?:\\.\\d+)?(?:[eE]\\d{1,2})?)(?:([kKMGTP])(i?))?");
+    private static final Pattern VARIABLE = Pattern.compile("\\$\\((\\w+)\\)");
+
+    public static PodManifest read(Path file) throws IOException {
+        YamlSection spec =
+                YamlSection.read(TextFiles.read(file), file.toString()).section("spec");
+        List<YamlSection> containers = spec.sections("containers");
+        YamlSection container = containers.size() == 1 ? containers.get(0) : null;
+        for (YamlSection each : containers) {
+            container = each.text("name").equals("etcd") ? each : container;
+        }
+        if (container == null) {
+            throw new IOException(file + " has no container named etcd: give the manifest of etcd's Pod");
+        }
+        NavigableMap<String, String> mounts = mounts(spec, container);
+        Map<String, String> environment = new HashMap<>();
+        for (YamlSection variable : container.sections("env")) {
+            if (variable.names().contains("value")) {
+                environment.put(variable.text("name"), variable.text("value"));
+            }
+        }
+        List<String> command = container.texts("command", List.of("etcd"));
+        if (command.isEmpty() || !command.get(0).matches("(.*/)?etcd")) {
+            throw new IOException(
+                    file
+                            + " does not start etcd directly, so its flags are unknown: write them into a file for --config-file");
+        }
+        List<String> arguments = new ArrayList<>();
+        for (String argument : Stream.concat(command.stream().skip(1), container.texts("args", List.of()).stream())
+                .toList()) {
+            String expanded = VARIABLE.matcher(argument)
+                    .replaceAll(
+                            name -> Matcher.quoteReplacement(environment.getOrDefault(name.group(1), name.group())));
+            int value = expanded.startsWith("-") ? expanded.indexOf('=') + 1 : 0;
+            arguments.add(expanded.substring(0, value) + onNode(expanded.substring(value), mounts));
+        }
+        environment.replaceAll((name, value) -> onNode(value, mounts));
+        return new PodManifest(arguments, environment, memoryLimitBytes(container));
+    }
+
+    /** The node's paths by the container's. */
+    private static NavigableMap<String, String> mounts(YamlSection spec, YamlSection container) throws IOException {
+        NavigableMap<String, String> mounts = new TreeMap<>();
+        for (YamlSection volume : spec.sections("volumes")) {
+            for (YamlSection mount : container.sections("volumeMounts")) {
+                if (volume.names().contains("hostPath") && mount.text("name").equals(volume.text("name"))) {
+                    String subPath = mount.names().contains("subPath") ? "/" + mount.text("subPath") : "";
+                    mounts.put(
+                            mount.text("mountPath").replaceFirst("/+$", ""),
+                            volume.section("hostPath").text("path") + subPath);
+                }
+            }
+        }
+        return mounts;
+    }
+
+    private static String onNode(String value, NavigableMap<String, String> mounts) {
+        // The longest of the prefixes comes first.
+        return mounts.descendingMap().entrySet().stream()
+                .filter(mount -> (value + "/").startsWith(mount.getKey() + "/"))
+                .findFirst()
+                .map(mount -> mount.getValue() + value.substring(mount.getKey().length()))
+                .orElse(value);
+    }
+
+    private static long memoryLimitBytes(YamlSection container) throws IOException {
+        YamlSection section = container;
+        for (String key : List.of("resources", "limits")) {
+            if (!section.names().contains(key)) {
+                return 0;
+            }
+            section = section.section(key);
+        }
+        if (!section.names().contains("memory")) {
+            return 0;
+        }
+        Matcher quantity = QUANTITY.matcher(section.text("memory"));
+        if (!quantity.matches()) {
+            throw section.failure("memory", "expected a quantity, such as 512Mi");
+        }
+        int power = quantity.group(2) == null
+                ? 0
+                : "KMGTP".indexOf(quantity.group(2).toUpperCase(Locale.ROOT)) + 1;
+        return (long)
+                (Double.parseDouble(quantity.group(1)) * Math.pow("i".equals(quantity.group(3)) ? 1024 : 1000, power));
+    }
+}

@@ -1,0 +1,184 @@
+package io.garboard.conformance.release;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.garboard.conformance.harness.EncryptionFiles;
+import io.garboard.conformance.harness.EtcdClient;
+import io.garboard.conformance.harness.Etcdctl;
+import io.garboard.conformance.harness.Release;
+import io.garboard.conformance.harness.ServerKind;
+import io.garboard.conformance.harness.ServerProcess;
+import io.garboard.conformance.harness.Tool;
+import io.garboard.conformance.release.ReleasedDataTest.Sample;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import java.util.zip.CRC32C;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** With no member running, {@code snapshot decrypt} makes a file that a real etcd serves. */
+@Tag("conformance")
+class WayBackTest {
+
+    @TempDir
+    private Path directory;
+
+    static Stream<Sample> killedMembers() {
+        return Stream.of(Release.values())
+                .map(release -> new Sample(
+                        release,
+                        release.ordinal() % 2 == 0 ? ServerKind.GARBOARD_LMDB : ServerKind.GARBOARD_SQLITE,
+                        true));
+    }
+
+    @ParameterizedTest
+    @MethodSource("killedMembers")
+    void fromTheEncryptedDirectoryOfAnyRelease(Sample sample) throws Exception {
+        EncryptionFiles keys = new EncryptionFiles(directory);
+        keys.configure(List.of("secrets/"));
+        ReleasedDataTest.tar("-xf", sample.archive(), "-C", directory);
+        Path data = directory.resolve("data");
+        Map<Path, Long> before = checksums(data);
+
+        assertEtcdServes(Files.readAllLines(directory.resolve("expected")), data.toString(), keys.flag());
+
+        assertThat(checksums(data)).isEqualTo(before);
+        if (sample.release() == Release.latest()) {
+            Path keyless = directory.resolve("keyless.db");
+            assertThat(Tool.GARBOARD
+                            .spawn("snapshot", "decrypt", data.toString(), keyless.toString())
+                            .err())
+                    .contains("the data is encrypted");
+            assertThat(keyless).doesNotExist();
+        }
+    }
+
+    @Test
+    void fromTheBackupsAndASnapshotOfTheLastReleaseWithoutEncryption() throws Exception {
+        Path store = Files.createDirectory(directory.resolve("store"));
+        String backups = "--backup-config="
+                + Files.writeString(
+                        directory.resolve("backup.yaml"),
+                        "store: {type: directory, path: " + store + "}\nchanges: 1s\n");
+        Path saved = directory.resolve("saved.db");
+        List<String> expected;
+        try (ServerProcess server = ServerProcess.prepare(ServerKind.GARBOARD_LMDB, backups)) {
+            server.release(Release.latest().serverJar());
+            server.start();
+            try (EtcdClient client = server.connect()) {
+                SampleData.write(client);
+                expected = SampleData.describe(client);
+            }
+            Tool.GARBOARD.output("backup", "now", "--endpoints=" + server.endpoint());
+            new Etcdctl(server.endpoint()).insist("snapshot", "save", saved.toString());
+            assertThat(Tool.GARBOARD
+                            .spawn(
+                                    "snapshot",
+                                    "decrypt",
+                                    server.dataDirectory().toString(),
+                                    directory.resolve("live.db").toString())
+                            .err())
+                    .contains("a member is running");
+        }
+        assertThat(Files.readString(saved, ISO_8859_1)).contains("clusterVersion3.7");
+
+        assertEtcdServes(expected, saved.toString(), "--encryption-config=" + directory.resolve("absent"));
+        assertEtcdServes(expected, backups);
+    }
+
+    @Test
+    void theLastReleaseRestoresASnapshotWithoutAVersion() throws Exception {
+        Path saved = directory.resolve("saved.db");
+        List<String> expected;
+        try (ServerProcess server = ServerProcess.launch(ServerKind.GARBOARD_LMDB);
+                EtcdClient client = server.connect()) {
+            SampleData.write(client);
+            expected = SampleData.describe(client);
+            new Etcdctl(server.endpoint()).insist("snapshot", "save", saved.toString());
+        }
+        assertThat(Files.readString(saved, ISO_8859_1)).doesNotContain("clusterVersion");
+        Path jar = Release.latest().serverJar();
+        try (ServerProcess old = ServerProcess.prepare(ServerKind.GARBOARD_LMDB)) {
+            List<String> command = new ArrayList<>(List.of(
+                    Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                    "-XX:TieredStopAtLevel=1",
+                    "-jar",
+                    jar.toString()));
+            command.addAll(restore(saved, old));
+            assertThat(new ProcessBuilder(command).inheritIO().start().waitFor())
+                    .isZero();
+            old.release(jar);
+            assertServes(old, expected);
+        }
+    }
+
+    private void assertEtcdServes(List<String> expected, String... source) throws Exception {
+        Path plain = Files.createTempDirectory(directory, "out").resolve("plain.db");
+        Tool.GARBOARD.output(Stream.of(Stream.of("snapshot", "decrypt"), Stream.of(source), Stream.of(plain.toString()))
+                .flatMap(part -> part)
+                .toArray(String[]::new));
+
+        // etcd 3.6 panics on a later cluster version than its own.
+        assertThat(Files.readString(plain, ISO_8859_1)).doesNotContain("clusterVersion");
+        try (Stream<Path> files = Files.list(plain.getParent())) {
+            assertThat(files).containsExactly(plain);
+        }
+        try (ServerProcess etcd = ServerProcess.prepare(ServerKind.ETCD)) {
+            Tool.ETCDUTL.output(restore(plain, etcd).toArray(String[]::new));
+            assertServes(etcd, expected);
+        }
+    }
+
+    private static List<String> restore(Path file, ServerProcess into) {
+        return List.of(
+                "snapshot",
+                "restore",
+                file.toString(),
+                "--data-dir=" + into.dataDirectory(),
+                "--name=" + into.name(),
+                "--initial-advertise-peer-urls=" + into.peerUrl(),
+                "--initial-cluster=" + into.name() + "=" + into.peerUrl());
+    }
+
+    private static void assertServes(ServerProcess server, List<String> expected) throws IOException {
+        server.start();
+        try (EtcdClient client = server.connect()) {
+            assertThat(withoutIds(SampleData.describe(client))).isEqualTo(withoutIds(expected));
+        }
+    }
+
+    /** etcd lists a lease's keys in any order. */
+    private static List<String> withoutIds(List<String> lines) {
+        return lines.stream()
+                .filter(line -> !line.matches("(cluster|member) .*"))
+                .map(line -> line.startsWith("leased ")
+                        ? Stream.of(line.split("[^\\w/]+", -1))
+                                .sorted()
+                                .toList()
+                                .toString()
+                        : line)
+                .toList();
+    }
+
+    private static Map<Path, Long> checksums(Path root) throws IOException {
+        Map<Path, Long> sums = new TreeMap<>();
+        try (Stream<Path> files = Files.walk(root)) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
+                CRC32C crc = new CRC32C();
+                crc.update(Files.readAllBytes(file));
+                sums.put(file, crc.getValue());
+            }
+        }
+        return sums;
+    }
+}
