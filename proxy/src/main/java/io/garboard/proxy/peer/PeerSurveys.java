@@ -71,7 +71,7 @@ public final class PeerSurveys implements AutoCloseable {
         Map<List<String>, ManagedStatus> answers = new LinkedHashMap<>();
         Map<List<String>, String> errors = new HashMap<>();
         boolean tlsFailed = false;
-        boolean foundEtcd = false;
+        int etcds = 0;
         for (Map.Entry<List<String>, CompletableFuture<ManagedStatus>> call : calls.entrySet()) {
             try {
                 answers.put(call.getKey(), call.getValue().get());
@@ -79,11 +79,11 @@ public final class PeerSurveys implements AutoCloseable {
                 Throwable failure = e.getCause() == null ? e : e.getCause();
                 String etcd = asEtcd(ConnectionFailures.root(failure), headers);
                 errors.put(call.getKey(), etcd.isEmpty() ? text(failure) : etcd);
-                foundEtcd |= !etcd.isEmpty();
+                etcds += etcd.isEmpty() ? 0 : 1;
                 tlsFailed |= ConnectionFailures.of(failure).kind() == LinkError.Kind.TLS;
             }
         }
-        return new Survey(answers, errors, tlsFailed, foundEtcd);
+        return new Survey(answers, errors, tlsFailed, etcds);
     }
 
     private CompletableFuture<ManagedStatus> ask(String url, RequestHeaders headers) {

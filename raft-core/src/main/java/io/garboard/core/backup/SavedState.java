@@ -296,7 +296,7 @@ public final class SavedState implements Closeable {
     }
 
     /**
-     * Writes the same state into another file, with other rows in table key and nothing about encryption or the cluster version. The file is whole
+     * Writes the same state into another file, with other rows in table key and nothing about encryption, the cluster version or the alarms of former members. The file is whole
      * and on disk when this returns.
      *
      * @param target is not there yet
@@ -343,7 +343,9 @@ public final class SavedState implements Closeable {
             database.read(bucket, (key, value) -> {
                 boolean isKey = bucket.equals(Tables.KEY.name());
                 boolean isVersion = bucket.equals(Tables.CLUSTER.name()) && ClusterMembership.isVersion(key);
-                if (!isVersion && !new String(key, US_ASCII).equals(EncryptionStore.ROW_KEY)) {
+                if (!isVersion
+                        && !bucket.equals(Tables.ALARM.name())
+                        && !new String(key, US_ASCII).equals(EncryptionStore.ROW_KEY)) {
                     byte[] row = isKey ? rewriting.rewrite(bytes(value)) : bytes(value);
                     writer.put(key, row.length).put(row);
                 }

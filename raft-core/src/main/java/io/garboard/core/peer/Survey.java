@@ -15,13 +15,10 @@ import org.jspecify.annotations.Nullable;
  * What other members answered in one round, by their sorted peer URLs. The answers are not of one instant.
  *
  * @param tlsFailed whether one of the errors is that of a TLS handshake, so that a process runs there
- * @param foundEtcd whether one of them is how etcd's peer port reacts
+ * @param etcds how many of them are how etcd's peer port reacts
  */
 public record Survey(
-        Map<List<String>, ManagedStatus> answers,
-        Map<List<String>, String> errors,
-        boolean tlsFailed,
-        boolean foundEtcd) {
+        Map<List<String>, ManagedStatus> answers, Map<List<String>, String> errors, boolean tlsFailed, int etcds) {
 
     public static final Survey NONE = new Survey(Map.of(), Map.of());
 
@@ -31,11 +28,11 @@ public record Survey(
     }
 
     public Survey(Map<List<String>, ManagedStatus> answers, Map<List<String>, String> errors) {
-        this(answers, errors, false, false);
+        this(answers, errors, false, 0);
     }
 
     public Survey(Map<List<String>, ManagedStatus> answers, Map<List<String>, String> errors, boolean tlsFailed) {
-        this(answers, errors, tlsFailed, false);
+        this(answers, errors, tlsFailed, 0);
     }
 
     /** Null if there was no answer, or one from a member of another name: its DNS record may be stale. */

@@ -176,7 +176,7 @@ public final class OutgoingSnapshots implements SnapshotSender {
             if (view.applied().index() < Math.max(1, atLeastIndex)) {
                 return null;
             }
-            long neededBytes = SnapshotSpace.toSend(storage.size().inUseBytes());
+            long neededBytes = SnapshotSpace.toSend(storage.usedBytes());
             long usableBytes = disk.usableBytes(directory);
             if (usableBytes < neededBytes) {
                 throw new IOException("not enough disk space for a snapshot in " + directory + ": usableBytes="

@@ -75,6 +75,8 @@ final class DecryptCommand implements Callable<Integer> {
     @Mixin
     private final BackupCommand.PointFlags point = new BackupCommand.PointFlags();
 
+    private long revision;
+
     @Override
     public Integer call() throws IOException {
         if (paths.size() != (backups.isGiven() ? 1 : 2)) {
@@ -90,20 +92,24 @@ final class DecryptCommand implements Callable<Integer> {
         String state = keepProxyEncryption
                 ? " is in clear except for values that a proxy encrypted"
                 : " has everything in clear";
+        output.line("the last change in it has revision " + revision);
         output.result(
                 target + state + ": decrypted=" + values,
-                Output.object().put("file", target.toString()).put("decrypted", values));
+                Output.object()
+                        .put("file", target.toString())
+                        .put("decrypted", values)
+                        .put("revision", revision));
         return 0;
     }
 
     private long write(Path source, Path target) throws IOException {
-        SnapshotDecryption.Keys keys = new SnapshotDecryption.Keys(encryptionConfig, pluginDir, keepProxyEncryption);
+
         // A container's /tmp may be small, or count as memory.
         Path volume = Objects.requireNonNull(target.toAbsolutePath().getParent());
         DataDir stopped = DataDirectory.at(source, walDir);
         if (!backups.isGiven() && !(Files.isDirectory(source) && DirState.isGarboards(stopped))) {
             try (SavedState state = SavedState.open(source, false, volume)) {
-                return SnapshotDecryption.run(state, target, keys);
+                return write(state, target);
             }
         }
         List<String> flags = new ArrayList<>();
@@ -111,16 +117,23 @@ final class DecryptCommand implements Callable<Integer> {
         if (pluginDir != null) {
             flags.add("--plugin-dir=" + pluginDir);
         }
-        try (ScratchMember member = new ScratchMember(volume, flags)) {
+        try (ScratchMember member = new ScratchMember(volume, flags, output::warn)) {
             if (backups.isGiven()) {
                 restore(member);
             } else {
                 member.copy(stopped);
             }
             try (SavedState state = member.snapshot()) {
-                return SnapshotDecryption.run(state, target, keys);
+                return write(state, target);
             }
         }
+    }
+
+    private long write(SavedState state, Path target) throws IOException {
+        state.corruptionWarning().ifPresent(output::warn);
+        revision = state.check().revision();
+        return SnapshotDecryption.run(
+                state, target, new SnapshotDecryption.Keys(encryptionConfig, pluginDir, keepProxyEncryption));
     }
 
     private void restore(ScratchMember member) throws IOException {

@@ -23,11 +23,13 @@ import io.garboard.server.wiring.ImportChecks;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -42,7 +44,10 @@ import picocli.CommandLine.Option;
         })
 final class PreflightCommand implements Callable<Integer> {
 
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
     private static final int FAILED = 4;
+    private static final Pattern LOCAL_URL =
+            Pattern.compile("\\w+://(localhost|127\\.[\\d.]+|0\\.0\\.0\\.0|\\[::1?]):\\d+");
 
     @Mixin
     private final MemberConnection connection = new MemberConnection();
@@ -124,7 +129,7 @@ final class PreflightCommand implements Callable<Integer> {
     /** Each member is asked at its own client URL. The import waits for every voter. */
     private String members() throws IOException {
         MemberListResponse.Builder list = MemberListResponse.newBuilder();
-        try (MemberClient client = connection.open()) {
+        try (MemberClient client = open(connection.endpoints())) {
             client.call(ClusterGrpc.getMemberListMethod().getFullMethodName(), list::mergeFrom);
             var unused = status(client);
         } catch (IOException e) {
@@ -153,22 +158,29 @@ final class PreflightCommand implements Callable<Integer> {
         String name = member.getName().isEmpty() ? id : member.getName();
         String error = "it has never run";
         if (member.getClientURLsCount() > 0) {
-            try (MemberClient client = connection.open(String.join(",", member.getClientURLsList()))) {
+            try (MemberClient client = open(member.getClientURLsList())) {
                 StatusResponse status = status(client);
                 if (status.getHeader().getMemberId() == member.getID()) {
                     return status.getErrorsCount() == 0
                             ? ""
                             : name + " reports " + status.getErrorsList() + ": resolve that with etcd first";
                 }
-                // Each advertises a loopback URL, so only its own node can tell.
-                output.warn(name + " cannot be reached from here: run this on its node too");
-                return "";
+                if (member.getClientURLsList().stream()
+                        .allMatch(url -> LOCAL_URL.matcher(url).matches())) {
+                    output.warn(name + " advertises only a local client URL: run this on its node too");
+                    return "";
+                }
+                error = "another member has its client URL";
             } catch (IOException e) {
                 error = ErrorText.of(e);
             }
         }
         return name + " does not answer (" + error
                 + "), and the import would wait for it: start it, or run etcdctl member remove " + id;
+    }
+
+    private MemberClient open(List<String> urls) throws IOException {
+        return connection.open(String.join(",", urls), TIMEOUT, true);
     }
 
     private StatusResponse status(MemberClient client) throws IOException {
@@ -181,7 +193,7 @@ final class PreflightCommand implements Callable<Integer> {
     private long keys() throws IOException {
         ByteString all = ByteString.copyFrom(new byte[1]);
         RangeResponse.Builder response = RangeResponse.newBuilder();
-        try (MemberClient client = connection.open()) {
+        try (MemberClient client = open(connection.endpoints())) {
             client.call(
                     KVGrpc.getRangeMethod().getFullMethodName(),
                     RangeRequest.newBuilder()

@@ -38,13 +38,17 @@ public record ImportChecks(ServerConfig config) {
 
     public String certificates(Instant now) throws IOException {
         List<TlsFile> files = TlsFile.of(config);
-        if (files.stream().anyMatch(file -> file.path().startsWith(config.dataDir()) && Files.notExists(file.path()))) {
-            return "Garboard will make self-signed ones";
+        // With --auto-tls, the first start writes these.
+        List<TlsFile> unwritten = files.stream()
+                .filter(file ->
+                        file.path().startsWith(config.dataDir().resolve("fixtures")) && Files.notExists(file.path()))
+                .toList();
+        if (unwritten.isEmpty()) {
+            Preflight.checkTlsFiles(config);
         }
-        Preflight.checkTlsFiles(config);
         Instant expiry = Instant.MAX;
         for (TlsFile file : files) {
-            if (file.kind().equals("certificate")) {
+            if (file.kind().equals("certificate") && !unwritten.contains(file)) {
                 Instant notAfter = PemFile.read(file.path())
                         .certificates()
                         .get(0)

@@ -6,14 +6,17 @@ import io.garboard.core.compaction.AutoCompaction;
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.Markers;
 import io.garboard.core.datadir.Name;
-import io.garboard.core.datadir.Swap;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.member.RaftMember;
+import io.garboard.core.member.bootstrap.LogBootstrap;
 import io.garboard.core.member.state.MemberEnvironment;
 import io.garboard.core.member.state.MemberObservers;
 import io.garboard.core.service.SnapshotStream;
+import io.garboard.core.wal.WalCorruptException;
 import io.garboard.etcd.rpc.SnapshotResponse;
 import io.garboard.lifecycle.restore.Restoration;
+import io.garboard.lifecycle.startup.DirState;
+import io.garboard.lifecycle.startup.StartEnvironment;
 import io.garboard.lifecycle.startup.Startup;
 import io.garboard.server.config.ConfigException;
 import io.garboard.server.config.ConfigLoader;
@@ -29,7 +32,6 @@ import java.io.InterruptedIOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
-import java.nio.channels.FileLock;
 import java.nio.file.FileVisitOption;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,6 +42,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
@@ -51,9 +54,11 @@ public final class ScratchMember implements AutoCloseable {
     private final Path directory;
     private final ServerConfig config;
     private final DataDir dir;
+    private final Consumer<String> warnings;
 
     /** @param backendFlags the server's flags for plug-ins and backend options */
-    public ScratchMember(Path parent, List<String> backendFlags) throws IOException {
+    public ScratchMember(Path parent, List<String> backendFlags, Consumer<String> warnings) throws IOException {
+        this.warnings = warnings;
         directory = Files.createTempDirectory(parent, ".garboard-");
         List<String> flags = new ArrayList<>(List.of(
                 "--data-dir=" + directory, "--force-new-cluster", "--unsafe-no-fsync", "--quota-backend-bytes=-1"));
@@ -72,18 +77,22 @@ public final class ScratchMember implements AutoCloseable {
     }
 
     /** Takes the data of a member that does not run, and leaves that as it is. */
-    @SuppressWarnings("try") // the lock is only held
     public void copy(DataDir source) throws IOException {
-        if (new Swap(source).interrupted() != null || source.has(Name.INCOMPLETE)) {
+        DirState state = DirState.inspect(source);
+        if (state.interrupted() != null || state.incomplete()) {
             throw new IOException(
                     "the member in " + source.root()
                             + " was replacing its data: use another member, a kept copy that garboard inspect lists, or the backups");
         } else if (!source.hasWal()) {
             throw new IOException("there is no WAL in " + source.wal() + ": give the member's --wal-dir");
+        } else if (state.engine() != DirState.Engine.PRESENT) {
+            throw new IOException(
+                    "the backend in " + source.root() + " is missing or corrupt: use another member, or the backups");
         }
-        try (FileChannel lockFile = FileChannel.open(source.path(Name.LOCK), StandardOpenOption.READ);
-                FileLock lock = lockFile.tryLock(0, Long.MAX_VALUE, true)) {
-            if (lock == null) {
+        // A member that was restored has no lock file until it starts.
+        try (FileChannel lockFile =
+                source.has(Name.LOCK) ? FileChannel.open(source.path(Name.LOCK), StandardOpenOption.READ) : null) {
+            if (lockFile != null && lockFile.tryLock(0, Long.MAX_VALUE, true) == null) {
                 throw new IOException(
                         "a member is running in " + source.root() + ": stop it first, or use snapshot save");
             }
@@ -93,6 +102,21 @@ public final class ScratchMember implements AutoCloseable {
             for (String name : source.walFiles()) {
                 copyTree(source.wal().resolve(name), dir.wal().resolve(name));
             }
+        }
+        if (state.obsolete() || source.has(Name.SUPERSEDED) || state.exclusion() != null) {
+            warnings.accept(
+                    "this member's cluster has gone on without it, so it lacks the later writes: compare another member, or the backups");
+        } else if (lacksEntries()) {
+            warnings.accept("this member's WAL has lost acknowledged writes: compare another member, or the backups");
+        }
+    }
+
+    private boolean lacksEntries() throws IOException {
+        try {
+            return LogBootstrap.lacksEntries(StartEnvironment.system().wal(dir), dir.wal());
+        } catch (WalCorruptException e) {
+            // The start repairs it without a loss, or fails.
+            return false;
         }
     }
 
@@ -113,7 +137,7 @@ public final class ScratchMember implements AutoCloseable {
         Path file = directory.resolve("snapshot.db");
         try (RaftMember member = start();
                 OutputStream out = Files.newOutputStream(file)) {
-            member.ready().get();
+            awaitReplay(member);
             Semaphore ready = new Semaphore(0);
             SnapshotStream stream = member.backup().changesAfter(0, ready::release);
             while (!stream.isComplete()) {
@@ -128,7 +152,7 @@ public final class ScratchMember implements AutoCloseable {
                 }
             }
             stream.close();
-        } catch (ConfigException | ExecutionException | StorageException e) {
+        } catch (ConfigException | StorageException e) {
             throw new IOException(ErrorText.of(e), e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -137,6 +161,34 @@ public final class ScratchMember implements AutoCloseable {
         // The plain copy needs the room.
         dir.disk().deleteTree(dir.path(Name.MEMBER));
         return SavedState.open(file, false);
+    }
+
+    /** A long replay outlasts a request's timeout. */
+    private static void awaitReplay(RaftMember member) throws IOException, InterruptedException {
+        while (true) {
+            long appliedIndex = member.membership().status().appliedIndex();
+            try {
+                member.ready().get();
+                return;
+            } catch (ExecutionException e) {
+                if (member.membership().status().appliedIndex() == appliedIndex) {
+                    throw new IOException(
+                            "this member was removed, or had not received its cluster's data yet: use another member, or the backups",
+                            e);
+                }
+            }
+        }
+    }
+
+    /** Commands have no log. */
+    private void halt(String reason, Throwable cause) {
+        warnings.accept(reason + ": use another member, or the backups");
+        try {
+            close();
+        } catch (IOException e) {
+            warnings.accept("delete " + directory + ": " + ErrorText.of(e));
+        }
+        new HaltingFaultHandler().halt(reason, cause);
     }
 
     private RaftMember start() throws IOException, ConfigException, StorageException {
@@ -157,7 +209,7 @@ public final class ScratchMember implements AutoCloseable {
                         startup.open(plan),
                         AutoCompaction.off(),
                         MemberObservers.NONE,
-                        new HaltingFaultHandler());
+                        this::halt);
             } catch (IOException | StorageException e) {
                 if (!startup.recovers(e)) {
                     throw e;

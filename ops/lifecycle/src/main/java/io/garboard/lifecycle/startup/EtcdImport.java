@@ -52,7 +52,7 @@ public final class EtcdImport implements Waiter<Step>, Closeable {
     private final StoppedEtcd.Log etcd;
     private final ManagedStatus own;
     private final Closeable lock;
-    private boolean mayScan = true;
+    private boolean isScanned;
     private long revision;
 
     /** After {@link #checkLayout}. Checks what is known without reading all of etcd's data. */
@@ -71,11 +71,10 @@ public final class EtcdImport implements Waiter<Step>, Closeable {
             try (StagedMember trial = StagedMember.beside(dir)) {
                 createBackend(trial);
             }
-            // The file is larger than its rows, so they are counted only if it does not fit.
-            if (dir.disk().usableBytes(dir.root())
-                    < ImportSpace.beforehand(
-                            Files.size(dir.path(Name.ETCD_DATABASE)),
-                            etcd.members().size())) {
+            try {
+                checkSize(Files.size(dir.path(Name.ETCD_DATABASE)));
+            } catch (IOException tooLarge) {
+                // The file is larger than its rows, which may still fit.
                 scan();
             }
         } catch (IOException | RuntimeException e) {
@@ -84,15 +83,18 @@ public final class EtcdImport implements Waiter<Step>, Closeable {
         }
     }
 
+    private void checkSize(long dataBytes) throws IOException {
+        quota.check(dataBytes);
+        ImportSpace.require(
+                dir, ImportSpace.beforehand(dataBytes, etcd.members().size()));
+    }
+
     private void scan() throws IOException {
         try (SavedState state = StoppedEtcd.open(dir.root())) {
             SavedState.Summary summary = state.check();
-            long rowBytes = VerifiedStorage.rowBytes(summary.rows(), summary.valueBytes());
-            quota.check(rowBytes);
-            ImportSpace.require(
-                    dir, ImportSpace.beforehand(rowBytes, etcd.members().size()));
+            checkSize(VerifiedStorage.rowBytes(summary.rows(), summary.valueBytes()));
         }
-        mayScan = false;
+        isScanned = true;
     }
 
     /** Refuses a directory that cannot be imported in place. Changes nothing. */
@@ -156,10 +158,11 @@ public final class EtcdImport implements Waiter<Step>, Closeable {
         Step step = new ImportPolicy(own, survey == null ? Survey.NONE : survey).decide();
         if (step instanceof Step.Wait wait) {
             // While etcd serves, a fault that is found costs nothing. Later, the import finds it as it reads the data.
-            if (mayScan && survey != null && survey.foundEtcd()) {
+            long voters =
+                    etcd.members().stream().filter(each -> !each.learner()).count();
+            if (!isScanned && survey != null && survey.etcds() > voters / 2) {
                 scan();
             }
-            mayScan = false;
             log.set(wait.waiting());
             return null;
         }
@@ -223,7 +226,7 @@ public final class EtcdImport implements Waiter<Step>, Closeable {
             ImportSpace.require(
                     dir,
                     ImportSpace.afterwards(
-                            engine.size().inUseBytes(), etcd.members().size()));
+                            VerifiedStorage.rowBytes(engine), etcd.members().size()));
             return last;
         }
     }

@@ -11,16 +11,14 @@ public final class ImportSpace {
 
     private ImportSpace() {}
 
-    /** In a cluster, it is not known beforehand who imports the data, and who receives a snapshot of it, which needs more. */
+    /** In a cluster, each member holds a snapshot file beside a backend, whose pages may be only half full. */
     public static long beforehand(long dataBytes, int members) {
-        return members == 1
-                ? dataBytes + WAL_SEGMENT_BYTES
-                : SnapshotSpace.toReceive(dataBytes) + 2 * WAL_SEGMENT_BYTES;
+        return members == 1 ? dataBytes + WAL_SEGMENT_BYTES : 2 * dataBytes + afterwards(dataBytes, members);
     }
 
     /** Of the member that has built the new backend. */
-    static long afterwards(long backendBytes, int members) {
-        return members == 1 ? WAL_SEGMENT_BYTES : SnapshotSpace.toSend(backendBytes) + 2 * WAL_SEGMENT_BYTES;
+    static long afterwards(long dataBytes, int members) {
+        return members == 1 ? WAL_SEGMENT_BYTES : SnapshotSpace.toSend(dataBytes) + 2 * WAL_SEGMENT_BYTES;
     }
 
     public static void require(DataDir dir, long neededBytes) throws IOException {

@@ -85,15 +85,25 @@ public final class LogBootstrap {
 
     /** The last index in a stopped member's WAL, or the last that it acknowledged and has lost. */
     public static long lastIndex(WalEnvironment environment, Path directory) throws IOException {
+        try (WriteAheadLog log = openStopped(environment, directory)) {
+            return Math.max(log.lastIndex(), log.hardState().missing().index());
+        }
+    }
+
+    /** Whether a stopped member's WAL has lost entries that it had acknowledged. */
+    public static boolean lacksEntries(WalEnvironment environment, Path directory) throws IOException {
+        try (WriteAheadLog log = openStopped(environment, directory)) {
+            return log.hardState().missing().index() > log.lastIndex();
+        }
+    }
+
+    private static WriteAheadLog openStopped(WalEnvironment environment, Path directory) throws IOException {
         WalIdentity identity = WriteAheadLog.identity(environment.disk(), directory);
         if (identity == null) {
             throw new IOException(
                     "there is no WAL in " + directory + ": if the member ran with --wal-dir, copy its files here");
         }
-        try (WriteAheadLog log =
-                WriteAheadLog.open(environment, directory, identity, WalOptions.DEFAULT.withSmallSegments())) {
-            return Math.max(log.lastIndex(), log.hardState().missing().index());
-        }
+        return WriteAheadLog.open(environment, directory, identity, WalOptions.DEFAULT.withSmallSegments());
     }
 
     /**

@@ -11,6 +11,8 @@ import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
 import io.garboard.conformance.harness.Tool;
 import io.garboard.conformance.release.ReleasedDataTest.Sample;
+import io.garboard.etcd.rpc.AlarmRequest;
+import io.garboard.etcd.rpc.AlarmType;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -78,6 +80,13 @@ class WayBackTest {
             try (EtcdClient client = server.connect()) {
                 SampleData.write(client);
                 expected = SampleData.describe(client);
+                // It must not keep etcd from taking writes.
+                client.maintenance()
+                        .alarm(AlarmRequest.newBuilder()
+                                .setAction(AlarmRequest.AlarmAction.ACTIVATE)
+                                .setAlarm(AlarmType.NOSPACE)
+                                .setMemberID(1)
+                                .build());
             }
             Tool.GARBOARD.output("backup", "now", "--endpoints=" + server.endpoint());
             new Etcdctl(server.endpoint()).insist("snapshot", "save", saved.toString());
@@ -154,6 +163,10 @@ class WayBackTest {
         server.start();
         try (EtcdClient client = server.connect()) {
             assertThat(withoutIds(SampleData.describe(client))).isEqualTo(withoutIds(expected));
+            assertThat(client.maintenance()
+                            .alarm(AlarmRequest.getDefaultInstance())
+                            .getAlarmsList())
+                    .isEmpty();
         }
     }
 
