@@ -18,7 +18,11 @@ import java.util.stream.Stream;
  */
 public record Waiting(Reason reason, String cause, List<Advice> advice) {
 
-    /** @param subject the member, id or file that the action names; empty if it names none */
+    /**
+     * One step for the operator.
+     *
+     * @param subject the member, id or file that the action names; empty if it names none
+     */
     public record Advice(Action action, String subject) {
 
         public String text() {
