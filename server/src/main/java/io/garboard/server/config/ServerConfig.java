@@ -40,7 +40,11 @@ public record ServerConfig(
         warnings = List.copyOf(warnings);
     }
 
-    /** @param installed the names of all backends, of which {@code found} is the one that {@link #backend} means */
+    /**
+     * The flags that decide how the member starts.
+     *
+     * @param installed the names of all backends, of which {@code found} is the one that {@link #backend} means
+     */
     public StartFlags startFlags(String found, Set<String> installed) {
         return new StartFlags(
                 core.name(),

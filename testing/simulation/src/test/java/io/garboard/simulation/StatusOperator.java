@@ -68,7 +68,7 @@ final class StatusOperator {
             return lasts(at.machine.name + " is off") && did("starts " + at.machine.name, () -> admin.switchOn(at));
         } else if (mustRejoin(at)) {
             return lasts(at.machine.name + " is excluded")
-                    && (isKept(at) && at.failure.getMessage().contains("--force-new-cluster")
+                    && ((isKept(at) && at.failure.getMessage().contains("--force-new-cluster"))
                             ? forceNewCluster(at)
                             : add(at));
         } else if (at.life() == null) {
@@ -193,7 +193,7 @@ final class StatusOperator {
     private boolean isKept(Setup setup) {
         ManagedLife life = setup.life();
         return world.kept != null
-                && (life != null && life.isRunning
+                && ((life != null && life.isRunning)
                         ? world.histories.of(life).equals(world.kept)
                         : world.kept.equals(setup.held));
     }

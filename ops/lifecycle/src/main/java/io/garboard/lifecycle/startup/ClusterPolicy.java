@@ -249,7 +249,7 @@ record ClusterPolicy(
                             .then(Action.SETTING_NEEDS_MEMBERS));
                 }
                 if (!outside.prepared()) {
-                    return prepare(setting, mayServe);
+                    return prepare(mayServe);
                 }
                 Waiting obstacle = obstacleToRestore(setting);
                 if (obstacle == null && setting.isOfNewest()) {
@@ -275,7 +275,7 @@ record ClusterPolicy(
     }
 
     /** A member with peers prepares while it runs, since they may need its vote. */
-    private Step prepare(ClusterGoal.Restore setting, boolean mayServe) {
+    private Step prepare(boolean mayServe) {
         Waiting obstacle = outside.obstacle();
         if (mayServe
                 && (obstacle != null || hasVoters || !goal.except(own.getName()).isEmpty())) {
