@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Tag;
@@ -36,11 +37,10 @@ class WayBackTest {
     private Path directory;
 
     static Stream<Sample> killedMembers() {
-        return Stream.of(Release.values())
-                .map(release -> new Sample(
-                        release,
-                        release.ordinal() % 2 == 0 ? ServerKind.GARBOARD_LMDB : ServerKind.GARBOARD_SQLITE,
-                        true));
+        Release[] releases = Release.values();
+        return IntStream.range(0, releases.length)
+                .mapToObj(i -> new Sample(
+                        releases[i], i % 2 == 0 ? ServerKind.GARBOARD_LMDB : ServerKind.GARBOARD_SQLITE, true));
     }
 
     @ParameterizedTest
