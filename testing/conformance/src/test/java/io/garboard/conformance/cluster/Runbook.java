@@ -46,7 +46,7 @@ public final class Runbook {
      */
     public static Runbook section(String document, String title) throws IOException {
         String text = Files.readString(Binaries.repositoryRoot().resolve("docs").resolve(document));
-        String heading = "\n### " + title + "\n";
+        String heading = "## " + title + "\n";
         assertThat(text).contains(heading);
         String section = text.substring(text.indexOf(heading) + heading.length());
         Matcher matcher = COMMAND.matcher(section.split("\n##", 2)[0]);
