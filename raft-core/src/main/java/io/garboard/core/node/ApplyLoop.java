@@ -221,7 +221,10 @@ final class ApplyLoop {
         long proposals = 0;
         long bytes = 0;
         for (CommittedEntry entry : batch) {
-            configured |= entry.type() == EntryType.CONFIG;
+            if (entry.type() == EntryType.CONFIG) {
+                configured = true;
+                state.membershipIndex = entry.index();
+            }
             bytes += entry.sizeBytes();
             List<Proposal> attachment = entry.attachment();
             proposals += attachment == null ? 0 : attachment.size();

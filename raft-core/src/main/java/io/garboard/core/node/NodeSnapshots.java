@@ -88,7 +88,8 @@ final class NodeSnapshots {
     void send(List<Long> memberIds) {
         for (Long memberId : memberIds) {
             if (receivers.add(memberId)) {
-                sender.send(memberId, core.term(), log.firstIndex() - 1);
+                // With an older member list, the receiver might look for the leader at an address that it has left.
+                sender.send(memberId, core.term(), Math.max(log.firstIndex() - 1, state.membershipIndex));
             }
         }
     }

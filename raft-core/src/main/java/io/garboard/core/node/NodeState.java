@@ -100,6 +100,8 @@ final class NodeState {
     volatile long completedProposals;
     /** As of an index not above {@link #appliedIndex}; written before it. */
     volatile @Nullable Membership appliedMembership;
+    /** The last membership change that this process has applied; 0 before the first. */
+    volatile long membershipIndex;
     /** The snapshot that was installed last. */
     volatile @Nullable SnapshotInstall installed;
 

@@ -14,7 +14,7 @@ public interface SnapshotSender {
      * told; must not block.
      *
      * @param term the leader's
-     * @param atLeastIndex the snapshot must include this entry, since the log begins after it
+     * @param atLeastIndex the snapshot must include this entry, since the log begins after it or it changes the members
      */
     void send(long toMemberId, long term, long atLeastIndex);
 

@@ -70,6 +70,12 @@ class OperatorSimulationTest {
         check(Mistake.NEW_ADDRESSES, Kind.KUBEADM, 3);
     }
 
+    /** The backend lags behind the log, and so still has the peer URL from before the update. */
+    @Test
+    void aSnapshotHasTheLeadersCurrentAddress() {
+        new OperatorSimulation(3208, null, null).run();
+    }
+
     /** After an import, the flags no longer give the members' ids. */
     @Test
     void twoEmptiedMembersBootstrapNothingBesideTheSurvivor() {
