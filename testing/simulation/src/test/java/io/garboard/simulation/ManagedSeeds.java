@@ -5,7 +5,9 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
 import java.util.stream.LongStream;
@@ -46,12 +48,16 @@ final class ManagedSeeds {
     List<String> run(long first, int count, boolean traced) {
         Seeds.quiet();
         AtomicInteger finished = new AtomicInteger();
+        Set<Long> failed = new ConcurrentSkipListSet<>();
         LongStream seeds = LongStream.range(first, first + count);
         return (traced ? seeds : seeds.parallel())
                 .mapToObj(seed -> {
                     String failure = run(seed, traced);
+                    if (!failure.isEmpty()) {
+                        failed.add(seed);
+                    }
                     if (finished.incrementAndGet() % PROGRESS_SEEDS == 0) {
-                        System.err.printf("%d of %d seeds%n", finished.get(), count);
+                        System.err.printf("%d of %d seeds, failed: %s%n", finished.get(), count, failed);
                     }
                     return failure;
                 })

@@ -47,8 +47,15 @@ enum Mistake {
     NEEDLESS_CONTINUE_FROM(SELF_MANAGED, KUBEADM) {
         @Override
         void make(OperatorSimulation world) {
-            String setting = "{id: " + newId(world) + ", member: " + world.any().machine.name + "}";
-            some(world).forEach(setup -> setup.set("continue-from", setting));
+            String id = newId(world);
+            String member = world.any().machine.name;
+            for (Setup setup : some(world)) {
+                // A file that names a member which it does not list is rejected as bad input.
+                String list = setup.get("initial-cluster");
+                if (list == null || list.contains(member + "=")) {
+                    setup.set("continue-from", "{id: " + id + ", member: " + member + "}");
+                }
+            }
             some(world).forEach(world.admin::restart);
         }
     },

@@ -284,6 +284,10 @@ final class StatusOperator {
                     leaderOfKept().map(any -> world.histories.of(any.life())).orElse(null);
         }
         Optional<Setup> leader = leaderOfKept().filter(this::isKept);
+        List<Setup> kept = world.setups.stream().filter(this::isKept).toList();
+        if (leader.isEmpty() && kept.size() == 1 && world.kind == Setup.Kind.PLAIN) {
+            return forceNewCluster(kept.get(0));
+        }
         List<Setup> stale =
                 world.setups.stream().filter(setup -> !isKept(setup)).toList();
         return leader.isPresent()
