@@ -279,6 +279,7 @@ final class StatusOperator {
 
     /** The runbook of a split. */
     private boolean chooseCluster() {
+        world.count("splits");
         if (world.kept == null) {
             world.kept =
                     leaderOfKept().map(any -> world.histories.of(any.life())).orElse(null);
