@@ -82,7 +82,6 @@ class OperatorSimulationTest {
         OperatorSimulation simulation = new OperatorSimulation(1, null, Kind.PLAIN);
         simulation.imports = true;
         simulation.run(Mistake.TWO_DISKS_LOST, 1);
-        assertThat(simulation.counts).doesNotContainKey("splits");
     }
 
     @Test

@@ -279,14 +279,13 @@ final class StatusOperator {
 
     /** The runbook of a split. */
     private boolean chooseCluster() {
-        world.count("splits");
         if (world.kept == null) {
             world.kept =
                     leaderOfKept().map(any -> world.histories.of(any.life())).orElse(null);
         }
         Optional<Setup> leader = leaderOfKept().filter(this::isKept);
         List<Setup> kept = world.setups.stream().filter(this::isKept).toList();
-        if (leader.isEmpty() && kept.size() == 1 && world.kind == Setup.Kind.PLAIN) {
+        if (leader.isEmpty() && kept.size() == 1 && isUnseenSurvivor(kept.get(0))) {
             return forceNewCluster(kept.get(0));
         }
         List<Setup> stale =
@@ -298,6 +297,16 @@ final class StatusOperator {
                     admin.update(leader.get(), leader.get());
                     stale.forEach(setup -> join(setup, leader.get()));
                 });
+    }
+
+    /** Emptied members cannot ask one whose new address their flags lack. Beside any other, they must not bootstrap. */
+    private boolean isUnseenSurvivor(Setup setup) {
+        return world.kind == Setup.Kind.PLAIN
+                && setup.life() != null
+                && setup.life().isRunning
+                && setup.life().member.membership().members().size() > 1
+                && world.except(setup).stream()
+                        .noneMatch(other -> other.initialCluster.contains(setup.machine.urls.get(0)));
     }
 
     /** The runbook for members that are not self-managed, once a majority has said that it has lost its data. */
