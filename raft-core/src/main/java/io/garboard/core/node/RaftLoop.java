@@ -38,9 +38,6 @@ final class RaftLoop {
 
     private static final int INBOX_MESSAGES = 4096;
 
-    /** So many of the last entries are taken to be in memory. */
-    private static final int RECENT_ENTRIES = 64;
-
     // ---- what other threads use as well ----
 
     final TimeoutCause timeoutCause;
@@ -71,7 +68,6 @@ final class RaftLoop {
     private final WalWriter wal;
     private final Availability availability;
 
-    private final Runnable stepOnFsyncThread = this::runOrWake;
     private long nextTickNanos;
     private long appliedSeen;
     private boolean purgeDue;
@@ -100,7 +96,7 @@ final class RaftLoop {
         this.proposer = new Proposer(config, state, core, timeoutCause, environment.random());
         this.reads = new ReadRequests(config, core, environment.random(), applyLoop);
         this.transfers = new TransferRequests(config, core);
-        this.wal = new WalWriter(log, core, state, environment, stepOnFsyncThread);
+        this.wal = new WalWriter(log, core, state, environment, this::fsyncDone);
         this.availability = new Availability(config, state, core, wal);
         this.snapshots = new NodeSnapshots(state, core, log, wal, environment.snapshotSender());
         this.firstElection = new FirstElection(config, state, core, environment.transport());
@@ -112,7 +108,7 @@ final class RaftLoop {
         this.loop = environment.threads().loop("raft", this::step);
     }
 
-    private void runOrWake() {
+    private void fsyncDone() {
         loop.runOrWake();
     }
 
@@ -139,20 +135,8 @@ final class RaftLoop {
 
     /** Queues a message from another member. A full queue drops it: its sender repeats what matters. */
     void receive(Message message) {
-        if (message instanceof Message.AppendRequest || message instanceof Message.ProposeRequest) {
-            inbox.offer(message);
-            wakeToWrite();
-        } else if (!loop.tryRun(() -> stepWithoutDisk(message))) {
-            inbox.offer(message);
-            loop.wake();
-        }
-    }
-
-    /** For work that ends in an fsync: the thread that will run it takes the step too, which saves a wake-up. */
-    void wakeToWrite() {
-        if (state.membership.voters().size() == 1 || !wal.tryRunBeforeFsync(stepOnFsyncThread)) {
-            loop.wake();
-        }
+        inbox.offer(message);
+        loop.wake();
     }
 
     /** Notes that what was sent to a member last may be lost. */
@@ -181,46 +165,12 @@ final class RaftLoop {
     // ---- the loop ----
 
     private long step() {
-        return step(null);
-    }
-
-    /**
-     * Handles a heartbeat, an acknowledgement or the like on the network's thread, which saves two wake-ups. That thread must not wait
-     * for an fsync, so whatever may write the WAL is left to the loop's own. It may still read entries for a member that lags.
-     */
-    private long stepWithoutDisk(Message message) {
-        long settledIndex = message instanceof Message.AppendResponse response ? response.index() : core.lastIndex();
-        boolean routine = message.term() == core.term()
-                && core.leaderId() != 0
-                && isRoutine(message)
-                && Math.min(settledIndex, state.appliedIndex) + RECENT_ENTRIES >= core.lastIndex()
-                && inbox.isEmpty()
-                && !closing
-                && !snapshots.isInstalling();
-        if (routine) {
-            return step(message);
-        }
-        inbox.offer(message);
-        return 0;
-    }
-
-    private static boolean isRoutine(Message message) {
-        return (message instanceof Message.AppendResponse response && response.accepted())
-                || message instanceof Message.CommitNotice
-                || message instanceof Message.HeartbeatRequest
-                || message instanceof Message.HeartbeatResponse
-                || message instanceof Message.ReadIndexRequest
-                || message instanceof Message.ReadIndexResponse;
-    }
-
-    /** @param only the one message to handle; null for all work */
-    private long step(@Nullable Message only) {
         if (state.raftLoopEnded) {
             return Long.MAX_VALUE;
         }
         boolean ends = true;
         try {
-            if (only == null && closing && !finishing && transfers.isSettledForStop()) {
+            if (closing && !finishing && transfers.isSettledForStop()) {
                 finishing = true;
                 refuse();
             }
@@ -228,12 +178,7 @@ final class RaftLoop {
                 ends = finish(environment.clock().getAsLong());
                 return config.tickNanos();
             }
-            if (only == null) {
-                doWork(environment.clock().getAsLong());
-            } else {
-                handle(only);
-                publishOutcome();
-            }
+            doWork(environment.clock().getAsLong());
             ends = false;
             return hasWork() ? 0 : Math.max(0, nanosToTick(environment.clock().getAsLong()));
         } catch (IOException e) {
@@ -309,7 +254,10 @@ final class RaftLoop {
         purgeIfDue();
         core.takesSnapshot(state.takesSnapshot);
         for (Message message = inbox.poll(); message != null; message = inbox.poll()) {
-            handle(message);
+            availability.heard(message);
+            if (!isIgnored(message) && !proposer.receive(message)) {
+                core.step(message);
+            }
         }
         drain(unreachable, core::unreachable);
         drain(exited, core::exited);
@@ -317,17 +265,6 @@ final class RaftLoop {
         reads.begin();
         proposer.propose();
         send(proposer.takeOutgoing());
-        publishOutcome();
-    }
-
-    private void handle(Message message) {
-        availability.heard(message);
-        if (!isIgnored(message) && !proposer.receive(message)) {
-            core.step(message);
-        }
-    }
-
-    private void publishOutcome() throws IOException {
         processReady();
         publisher.publish();
         availability.update();

@@ -150,7 +150,7 @@ public final class RaftNode implements Node {
     @Override
     public void propose(Proposal proposal) {
         if (raftLoop.proposer.offer(proposal)) {
-            raftLoop.wakeToWrite();
+            raftLoop.wake();
         }
     }
 

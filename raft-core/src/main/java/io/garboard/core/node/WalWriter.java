@@ -12,8 +12,6 @@ import io.garboard.core.wal.WriteAheadLog;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -76,9 +74,6 @@ final class WalWriter {
 
     private @Nullable Batch syncing;
     private @Nullable Batch queued;
-    /** The fsyncs that have not returned, and the other tasks that wait for their thread. */
-    private final AtomicInteger tasks = new AtomicInteger();
-
     private long fsyncTicks;
     private long fsyncBeganNanos;
     private long averageNanos;
@@ -162,7 +157,6 @@ final class WalWriter {
         syncing = batch;
         fsyncBeganNanos = clock.getAsLong();
         WriteAheadLog.Fsync fsync = log.beginFsync();
-        tasks.incrementAndGet();
         fsyncs.execute(() -> {
             try {
                 fsync.run();
@@ -171,29 +165,8 @@ final class WalWriter {
             }
             state.fsyncs.end(clock.getAsLong());
             batch.done = true;
-            tasks.decrementAndGet();
             fsyncDone.run();
         });
-    }
-
-    /**
-     * Runs a task on the fsync thread, if that is idle. Should an fsync get there first, the task waits for it. Any thread.
-     *
-     * @return false if it will not run
-     */
-    boolean tryRunBeforeFsync(Runnable task) {
-        if (!log.syncs() || !fsyncs.mayBeWaitedFor() || !tasks.compareAndSet(0, 1)) {
-            return false;
-        }
-        try {
-            fsyncs.execute(() -> {
-                tasks.decrementAndGet();
-                task.run();
-            });
-            return true;
-        } catch (RejectedExecutionException e) {
-            return false;
-        }
     }
 
     boolean hasWork() {

@@ -25,7 +25,6 @@ import org.jspecify.annotations.Nullable;
 final class EventBatch {
 
     private static final int HEADER_BYTES_MAX = 48;
-    private static final int SMALL_EVENT_BYTES = 64 << 10;
 
     /** Ascending. */
     private final List<EncodedEvent> events = new ArrayList<>(1);
@@ -130,23 +129,13 @@ final class EventBatch {
         if (lane == null) {
             lane = reads.new Lane();
         }
-        WatchResponse.Builder complete = WatchResponse.newBuilder().setHeader(header);
-        WatchReads.Read read = () -> {
-            // It is repeated after a transient error.
-            complete.clearEvents();
+        lane.submit(() -> {
+            WatchResponse.Builder complete = WatchResponse.newBuilder().setHeader(header);
             for (EncodedEvent event : wanted) {
                 complete.addEvents(event.encode(event.previousRow(compactedRevision)));
             }
-        };
-        Runnable done = () -> response.complete(complete.build());
-        if (wanted.size() == 1 && bytes <= SMALL_EVENT_BYTES) {
-            lane.submitRow(read, done);
-        } else {
-            lane.submit(() -> {
-                read.run();
-                done.run();
-            });
-        }
+            response.complete(complete.build());
+        });
         return response;
     }
 

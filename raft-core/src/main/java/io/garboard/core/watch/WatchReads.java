@@ -6,24 +6,14 @@ import io.garboard.core.task.Worker;
 import io.garboard.spi.storage.StorageException;
 import java.util.ArrayDeque;
 import java.util.Queue;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reads the backend for the watch loop, which must not wait for the disk. Until it is started, reads run inline. So do reads of one
- * small row, for as long as those come from memory.
- */
+/** Reads the backend for the watch loop, which must not wait for the disk. Until it is started, reads run inline. */
 final class WatchReads {
     private static final int THREADS = 16;
     private static final int THREADS_PER_LANE = 4;
     private static final long RETRY_NANOS = 10_000_000;
     private static final long CLOSE_MILLIS = 5_000;
-
-    /** A row that takes longer has probably come from the disk. */
-    private static final long SLOW_NANOS = 1_000_000;
-
-    private static final int FAST_ROWS_MIN = 256;
 
     interface Read {
         void run() throws StorageException;
@@ -32,13 +22,7 @@ final class WatchReads {
     private final FaultHandler faults;
     private volatile @Nullable Worker worker;
 
-    private final LongSupplier nanoClock;
-
-    /** Since the last slow one. */
-    private final AtomicInteger fastRows = new AtomicInteger();
-
-    WatchReads(FaultHandler faults, LongSupplier nanoClock) {
-        this.nanoClock = nanoClock;
+    WatchReads(FaultHandler faults) {
         this.faults = faults;
     }
 
@@ -57,25 +41,6 @@ final class WatchReads {
     final class Lane {
         private final Queue<Read> waiting = new ArrayDeque<>(1);
         private int threads;
-
-        /** As {@link #submit}, for one small row. {@code done} follows untimed, since the thread that it wakes may take the core. */
-        void submitRow(Read read, Runnable done) throws StorageException {
-            Read timed = () -> {
-                long beginNanos = nanoClock.getAsLong();
-                read.run();
-                if (nanoClock.getAsLong() - beginNanos >= SLOW_NANOS) {
-                    fastRows.set(0);
-                } else if (fastRows.get() < FAST_ROWS_MIN) {
-                    fastRows.incrementAndGet();
-                }
-                done.run();
-            };
-            if (fastRows.get() >= FAST_ROWS_MIN) {
-                timed.run();
-            } else {
-                submit(timed);
-            }
-        }
 
         /** On the watch loop. A read in the background is repeated after a transient error. */
         void submit(Read read) throws StorageException {

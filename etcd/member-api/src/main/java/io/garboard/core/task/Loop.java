@@ -27,15 +27,6 @@ public interface Loop {
         wake();
     }
 
-    /**
-     * Takes one step of another kind on this thread, if the loop is idle. It does not overlap the body's either.
-     *
-     * @return false if it was not called
-     */
-    default boolean tryRun(Body step) {
-        return false;
-    }
-
     /** Calls the body one last time and waits until that has returned. Not from the body itself. */
     void close();
 }

@@ -183,26 +183,19 @@ final class SystemThreads implements MemberThreads {
 
         @Override
         public void runOrWake() {
-            if (!tryRun(body)) {
-                wake();
-            }
-        }
-
-        @Override
-        public boolean tryRun(Body step) {
             if (!turn.tryAcquire()) {
-                return false;
+                wake();
+                return;
             }
             boolean oversleeps = true;
             try {
-                oversleeps = step.step() < sleepNanos - (System.nanoTime() - sleptAtNanos) - TIMER_SLACK_NANOS;
+                oversleeps = body.step() < sleepNanos - (System.nanoTime() - sleptAtNanos) - TIMER_SLACK_NANOS;
             } finally {
                 turn.release();
                 if (oversleeps) {
                     wake();
                 }
             }
-            return true;
         }
 
         private void run() {
