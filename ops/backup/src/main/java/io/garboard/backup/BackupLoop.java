@@ -36,7 +36,7 @@ final class BackupLoop implements AutoCloseable {
     }
 
     void start() {
-        poller = MemberThreads.system().poll("backup-" + name, this::attempt);
+        poller = MemberThreads.system().pollInBackground("backup-" + name, this::attempt);
     }
 
     /** Takes the next step now, unless the last one has failed. Returns whether it will. */
@@ -66,9 +66,7 @@ final class BackupLoop implements AutoCloseable {
         return failures.get();
     }
 
-    @SuppressWarnings("ThreadPriorityCheck") // nothing relies on it
     private long attempt() throws InterruptedException {
-        Thread.currentThread().setPriority(Thread.MIN_PRIORITY);
         try {
             step.run();
             lastError = "";

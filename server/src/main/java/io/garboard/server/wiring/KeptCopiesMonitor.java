@@ -2,6 +2,8 @@ package io.garboard.server.wiring;
 
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.KeptCopy;
+import io.garboard.core.task.MemberThreads;
+import io.garboard.core.task.Poller;
 import io.garboard.proxy.metrics.MetricsRegistry;
 import io.micrometer.core.instrument.Gauge;
 import java.io.IOException;
@@ -9,8 +11,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -24,11 +24,7 @@ public final class KeptCopiesMonitor implements AutoCloseable {
     private static final int SCANS_PER_REMINDER = 720;
 
     private final DataDir dir;
-    private final ScheduledExecutorService scanner = Executors.newSingleThreadScheduledExecutor(task -> {
-        Thread thread = new Thread(task, "garboard-kept-copies");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private final Poller scanner;
 
     private volatile List<KeptCopy> copies = List.of();
     private volatile long bytes;
@@ -37,7 +33,10 @@ public final class KeptCopiesMonitor implements AutoCloseable {
     KeptCopiesMonitor(DataDir dir) {
         this.dir = dir;
         scan();
-        var unused = scanner.scheduleWithFixedDelay(this::scan, SCAN_SECONDS, SCAN_SECONDS, TimeUnit.SECONDS);
+        scanner = MemberThreads.system().poll("kept-copies", () -> {
+            scan();
+            return TimeUnit.SECONDS.toMillis(SCAN_SECONDS);
+        });
     }
 
     /** The size of the files in these directories. */
@@ -87,6 +86,6 @@ public final class KeptCopiesMonitor implements AutoCloseable {
 
     @Override
     public void close() {
-        scanner.shutdown();
+        scanner.close();
     }
 }

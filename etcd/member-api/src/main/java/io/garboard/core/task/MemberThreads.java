@@ -32,7 +32,12 @@ public interface MemberThreads {
 
     /** Starts a poller. Its step blocks, so a simulated member must not need one. */
     default Poller poll(String name, Poller.Step step) {
-        return new ThreadPoller(name, step);
+        return SystemThreads.poller(name, step, false);
+    }
+
+    /** As {@link #poll}, with the priority of {@link #background}. */
+    default Poller pollInBackground(String name, Poller.Step step) {
+        return SystemThreads.poller(name, step, true);
     }
 
     /** Real threads, daemons all of them, and the real clock. */

@@ -1,6 +1,6 @@
 package io.garboard.core.task;
 
-/** Repeats a blocking step on a thread of its own. Unlike a {@link Loop}'s body, the step is interrupted on close. Thread-safe. */
+/** Repeats a blocking step, not always on the same thread. Unlike a {@link Loop}'s body, the step is interrupted on close. Thread-safe. */
 public interface Poller extends AutoCloseable {
     /** Stands in until a poller is started. */
     Poller NONE = () -> {};

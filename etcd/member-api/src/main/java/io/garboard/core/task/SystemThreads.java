@@ -1,6 +1,7 @@
 package io.garboard.core.task;
 
 import io.garboard.core.task.Loop.Body;
+import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -8,7 +9,6 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
@@ -24,32 +24,56 @@ final class SystemThreads implements MemberThreads {
     private static final long TIMER_SLACK_NANOS = 200_000;
 
     /** Hands tasks to their workers when their time has come; does nothing else. */
-    private final ScheduledThreadPoolExecutor timer =
-            new ScheduledThreadPoolExecutor(1, task -> daemon(task, "task-timer"));
+    private static final ScheduledThreadPoolExecutor TIMER = timer();
 
-    SystemThreads() {
-        timer.setKeepAliveTime(IDLE_SECONDS, TimeUnit.SECONDS);
-        timer.allowCoreThreadTimeOut(true);
-    }
+    private static final Executor POLLERS = unbounded(named("poller", Thread.NORM_PRIORITY));
+    private static final Executor BACKGROUND_POLLERS = unbounded(named("background", Thread.MIN_PRIORITY));
 
     @Override
     public Worker worker(String name, int threads, int waitingMax) {
-        AtomicInteger number = new AtomicInteger();
+        ThreadFactory factory = named(name, Thread.NORM_PRIORITY);
         return new PoolWorker(
-                name,
-                threads,
-                waitingMax,
-                task -> daemon(task, threads == 1 ? name : name + "-" + number.incrementAndGet()));
+                name, threads == 1 ? single(waitingMax, factory) : new OnDemandPool(threads, waitingMax, factory));
     }
 
     @Override
-    @SuppressWarnings("ThreadPriorityCheck") // nothing relies on it
     public Worker background(String name, int waitingMax) {
-        return new PoolWorker(name, 1, waitingMax, task -> {
+        return new PoolWorker(name, single(waitingMax, named(name, Thread.MIN_PRIORITY)));
+    }
+
+    static Poller poller(String name, Poller.Step step, boolean inBackground) {
+        Poller poller = new PooledPoller(name, step, inBackground ? BACKGROUND_POLLERS : POLLERS, TIMER);
+        poller.wake();
+        return poller;
+    }
+
+    private static ScheduledThreadPoolExecutor timer() {
+        var timer = new ScheduledThreadPoolExecutor(1, named("task-timer", Thread.NORM_PRIORITY));
+        timer.setKeepAliveTime(IDLE_SECONDS, TimeUnit.SECONDS);
+        timer.allowCoreThreadTimeOut(true);
+        timer.setRemoveOnCancelPolicy(true);
+        return timer;
+    }
+
+    private static Executor unbounded(ThreadFactory factory) {
+        return new OnDemandPool(Integer.MAX_VALUE, 0, factory);
+    }
+
+    private static ThreadPoolExecutor single(int waitingMax, ThreadFactory factory) {
+        var pool = new ThreadPoolExecutor(
+                1, 1, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(waitingMax), factory);
+        pool.allowCoreThreadTimeOut(true);
+        return pool;
+    }
+
+    /** A new thread would have the priority of the one that makes it. */
+    @SuppressWarnings("ThreadPriorityCheck") // nothing relies on it
+    private static ThreadFactory named(String name, int priority) {
+        return task -> {
             Thread thread = daemon(task, name);
-            thread.setPriority(Thread.MIN_PRIORITY);
+            thread.setPriority(priority);
             return thread;
-        });
+        };
     }
 
     @Override
@@ -64,16 +88,14 @@ final class SystemThreads implements MemberThreads {
     }
 
     /** A worker on a pool of threads. */
-    private final class PoolWorker implements Worker {
+    private static final class PoolWorker implements Worker {
 
         private final String name;
         private final ThreadPoolExecutor pool;
 
-        PoolWorker(String name, int threads, int waitingMax, ThreadFactory factory) {
+        PoolWorker(String name, ThreadPoolExecutor pool) {
             this.name = name;
-            this.pool = new ThreadPoolExecutor(
-                    threads, threads, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(waitingMax), factory);
-            pool.allowCoreThreadTimeOut(true);
+            this.pool = pool;
         }
 
         @Override
@@ -91,7 +113,7 @@ final class SystemThreads implements MemberThreads {
 
         @Override
         public void executeAfter(long delayNanos, Runnable task) {
-            var unused = timer.schedule(() -> due(delayNanos, task), delayNanos, TimeUnit.NANOSECONDS);
+            var unused = TIMER.schedule(() -> due(delayNanos, task), delayNanos, TimeUnit.NANOSECONDS);
         }
 
         private void due(long delayNanos, Runnable task) {

@@ -3,10 +3,16 @@ package io.garboard.core.task;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -34,16 +40,97 @@ class PollerTest {
 
     @Test
     void closeEndsAStepThatSwallowsTheInterrupt() throws InterruptedException {
-        AtomicReference<Thread> thread = new AtomicReference<>();
+        AtomicInteger returned = new AtomicInteger();
         Poller poller = MemberThreads.system().poll("test", () -> {
-            thread.set(Thread.currentThread());
             steps.release();
             assertThatThrownBy(new CountDownLatch(1)::await).isInstanceOf(InterruptedException.class);
-            return Long.MAX_VALUE;
+            returned.incrementAndGet();
+            return 0;
         });
         steps.acquire();
         poller.close();
-        thread.get().join();
+        assertThat(returned).hasValue(1);
         assertThat(steps.availablePermits()).isZero();
+    }
+
+    @Test
+    void hungStepsHoldUpNoOther() throws InterruptedException {
+        List<Poller> pollers = new ArrayList<>();
+        for (int i = 0; i < 50; i++) {
+            pollers.add(MemberThreads.system().poll("hung", () -> {
+                steps.release();
+                new CountDownLatch(1).await();
+                return 0;
+            }));
+        }
+        steps.acquire(50);
+        pollers.add(MemberThreads.system().poll("healthy", () -> {
+            steps.release();
+            return 1;
+        }));
+        steps.acquire(10);
+        pollers.forEach(Poller::close);
+    }
+
+    @Test
+    void noWakeIsLostAndStepsNeverOverlap() throws InterruptedException {
+        AtomicInteger asked = new AtomicInteger();
+        AtomicInteger running = new AtomicInteger();
+        AtomicInteger overlaps = new AtomicInteger();
+        BlockingQueue<Integer> seen = new LinkedBlockingQueue<>();
+        try (Poller poller = MemberThreads.system().poll("test", () -> {
+            overlaps.addAndGet(running.getAndIncrement());
+            seen.add(asked.get());
+            running.decrementAndGet();
+            return Long.MAX_VALUE;
+        })) {
+            for (int i = 1; i <= 2_000; i++) {
+                asked.set(i);
+                poller.wake();
+                int last = 0;
+                while (last < i) {
+                    last = seen.take();
+                }
+            }
+        }
+        assertThat(overlaps).hasValue(0);
+    }
+
+    @Test
+    void aStepThatGetsNoThreadIsTriedAgain() throws InterruptedException {
+        AtomicInteger attempts = new AtomicInteger();
+        Executor pool = task -> {
+            if (attempts.incrementAndGet() == 1) {
+                throw new OutOfMemoryError("unable to create native thread");
+            }
+            new Thread(task).start();
+        };
+        ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+        Poller.Step step = () -> {
+            steps.release();
+            return Long.MAX_VALUE;
+        };
+        try (Poller poller = new PooledPoller("test", step, pool, timer)) {
+            poller.wake();
+            steps.acquire();
+        } finally {
+            timer.shutdownNow();
+        }
+        assertThat(attempts).hasValue(2);
+    }
+
+    @Test
+    void onlyBackgroundStepsHaveTheLowestPriority() throws InterruptedException {
+        BlockingQueue<Integer> priorities = new LinkedBlockingQueue<>();
+        Poller.Step step = () -> {
+            priorities.add(Thread.currentThread().getPriority());
+            return Long.MAX_VALUE;
+        };
+        Poller background = MemberThreads.system().pollInBackground("test", step);
+        assertThat(priorities.take()).isEqualTo(Thread.MIN_PRIORITY);
+        background.close();
+        Poller normal = MemberThreads.system().poll("test", step);
+        assertThat(priorities.take()).isEqualTo(Thread.NORM_PRIORITY);
+        normal.close();
     }
 }

@@ -1,0 +1,116 @@
+package io.garboard.core.task;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A {@link Poller} that has a thread only during a step. Its pool must be unbounded, so that a hung step holds up no other. */
+final class PooledPoller implements Poller {
+    private static final Logger LOG = LoggerFactory.getLogger(PooledPoller.class);
+    private static final long RETRY_MILLIS = 1_000;
+    private static final long CLOSE_MILLIS = 10_000;
+
+    private final String name;
+    private final Step step;
+    private final Executor pool;
+    private final ScheduledExecutorService timer;
+
+    // Guarded by this.
+    private Future<?> pause = CompletableFuture.completedFuture(null);
+    private @Nullable Thread stepping;
+    private boolean paused = true;
+    private boolean woken;
+    private boolean closed;
+
+    /** The first {@link #wake} starts it. */
+    PooledPoller(String name, Step step, Executor pool, ScheduledExecutorService timer) {
+        this.name = name;
+        this.step = step;
+        this.pool = pool;
+        this.timer = timer;
+    }
+
+    @Override
+    public synchronized void wake() {
+        woken = true;
+        if (paused && !closed) {
+            pause.cancel(false);
+            try {
+                pool.execute(this::run);
+                paused = false;
+            } catch (OutOfMemoryError e) {
+                // The limit on processes may be reached only for a moment.
+                LOG.error("cannot start a thread for {}, retrying: {}", name, e.getMessage());
+                pause = timer.schedule(this::wake, RETRY_MILLIS, TimeUnit.MILLISECONDS);
+            }
+        }
+    }
+
+    private void run() {
+        try {
+            while (begin()) {
+                if (pauses(step())) {
+                    return;
+                }
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } finally {
+            end();
+        }
+    }
+
+    private long step() throws InterruptedException {
+        try {
+            return step.run();
+        } catch (RuntimeException e) {
+            LOG.error("{} failed, retrying", name, e);
+            return RETRY_MILLIS;
+        }
+    }
+
+    private synchronized boolean begin() {
+        woken = false;
+        stepping = Thread.currentThread();
+        return !closed;
+    }
+
+    private synchronized boolean pauses(long millis) {
+        if (woken || closed || millis <= 0) {
+            return false;
+        }
+        paused = true;
+        pause = timer.schedule(this::wake, millis, TimeUnit.MILLISECONDS);
+        return true;
+    }
+
+    /** Another thread may already have begun the next step. */
+    private synchronized void end() {
+        if (Thread.currentThread().equals(stepping)) {
+            stepping = null;
+            notifyAll();
+        }
+    }
+
+    @Override
+    public synchronized void close() {
+        closed = true;
+        pause.cancel(false);
+        if (stepping != null) {
+            stepping.interrupt();
+        }
+        long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(CLOSE_MILLIS);
+        try {
+            while (stepping != null && deadlineNanos - System.nanoTime() > 0) {
+                TimeUnit.NANOSECONDS.timedWait(this, deadlineNanos - System.nanoTime());
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}
