@@ -4,6 +4,7 @@ import io.garboard.proxy.ConnectionLimits;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.UnpooledDirectByteBuf;
+import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -11,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Memory for long responses, in pieces that are reused as soon as they have been sent. Netty's allocator would give each long list
- * new memory, which Java zeroes. Thread-safe.
+ * new memory, which Java zeroes. The garbage collector frees idle pieces, so one list does not keep its memory. Thread-safe.
  */
 final class PiecePool {
 
@@ -21,9 +22,9 @@ final class PiecePool {
     private static final long BYTES_MAX = 48L << 20;
 
     /** The last one that came back is the first to go: the CPU's caches still have it. */
-    private final Deque<ByteBuffer> idle = new ArrayDeque<>();
+    private final Deque<WeakReference<ByteBuffer>> idle = new ArrayDeque<>();
 
-    private long unallocatedBytes;
+    private long availableBytes;
 
     /** Half of the default {@code --max-buffer-bytes}, so that stalled readers who hold all of it make nobody wait. */
     PiecePool() {
@@ -31,7 +32,7 @@ final class PiecePool {
     }
 
     PiecePool(long bytes) {
-        this.unallocatedBytes = bytes;
+        this.availableBytes = bytes;
     }
 
     /** A piece with whatever was in it before; null if all are in use. Its memory comes back when it is released. */
@@ -42,16 +43,23 @@ final class PiecePool {
     }
 
     private synchronized @Nullable ByteBuffer memory() {
-        ByteBuffer memory = idle.pollFirst();
-        if (memory == null && unallocatedBytes >= PIECE_BYTES) {
-            memory = ByteBuffer.allocateDirect(PIECE_BYTES);
-            unallocatedBytes -= PIECE_BYTES;
+        if (availableBytes < PIECE_BYTES) {
+            return null;
         }
+        ByteBuffer memory = null;
+        while (memory == null && !idle.isEmpty()) {
+            memory = idle.removeFirst().get();
+        }
+        if (memory == null) {
+            memory = ByteBuffer.allocateDirect(PIECE_BYTES);
+        }
+        availableBytes -= PIECE_BYTES;
         return memory;
     }
 
     private synchronized void giveBack(ByteBuffer memory) {
-        idle.addFirst(memory);
+        availableBytes += PIECE_BYTES;
+        idle.addFirst(new WeakReference<>(memory));
     }
 
     private final class Piece extends UnpooledDirectByteBuf {

@@ -10,6 +10,7 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import java.io.ByteArrayOutputStream;
+import java.lang.ref.Reference;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -93,7 +94,20 @@ final class AnswerPiecesTest {
         assertThat(again.readableBytes()).isZero();
         assertThat(again.writableBytes()).isEqualTo(PiecePool.PIECE_BYTES);
         assertThat(again.getByte(0)).as("the memory that came back").isEqualTo((byte) 1);
+        // Otherwise the idle memory might have been collected.
+        Reference.reachabilityFence(first);
         List.of(second, third, again).forEach(ByteBuf::release);
+    }
+
+    @Test
+    void idleMemoryIsFreedAndThePoolKeepsItsSize() {
+        PiecePool single = new PiecePool(PiecePool.PIECE_BYTES);
+        single.take(allocator).writeByte(1).release();
+        System.gc();
+        ByteBuf fresh = single.take(allocator);
+        assertThat(fresh.getByte(0)).isZero();
+        assertThat(single.take(allocator)).isNull();
+        fresh.release();
     }
 
     @Test
