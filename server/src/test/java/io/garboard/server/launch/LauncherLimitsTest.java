@@ -26,6 +26,8 @@ class LauncherLimitsTest {
             4:memory:/            | memory/memory.limit_in_bytes     | 9223372036854771712 | -Xmx6144m
             0::/                  | memory.max                       | 201326592           | -Xmx56m -XX:MaxDirectMemorySize=60m
             0::/                  | memory.max                       | 134217728           | limit is 128 MiB, and a server needs at least 192 MiB
+            0::/                  | memory.max                       | 268435456           | UseSerialGC
+            0::/                  | memory.max                       | 536870912           | UseG1GC
             0::/pod/a             | pod/cpu.max                      | 400000 100000       | ParallelGCThreads=2
             3:cpu,cpuacct:/       | cpu/cpu.cfs_quota_us             | 50000               | UseSerialGC
             3:cpu,cpuacct:/       | cpu/cpu.cfs_quota_us             | -1                  | ParallelGCThreads=4
