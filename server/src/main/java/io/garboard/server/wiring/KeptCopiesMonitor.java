@@ -2,8 +2,6 @@ package io.garboard.server.wiring;
 
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.KeptCopy;
-import io.garboard.core.task.MemberThreads;
-import io.garboard.core.task.Poller;
 import io.garboard.proxy.metrics.MetricsRegistry;
 import io.micrometer.core.instrument.Gauge;
 import java.io.IOException;
@@ -11,6 +9,8 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -24,7 +24,11 @@ public final class KeptCopiesMonitor implements AutoCloseable {
     private static final int SCANS_PER_REMINDER = 720;
 
     private final DataDir dir;
-    private final Poller scanner;
+    private final ScheduledExecutorService scanner = Executors.newSingleThreadScheduledExecutor(task -> {
+        Thread thread = new Thread(task, "garboard-kept-copies");
+        thread.setDaemon(true);
+        return thread;
+    });
 
     private volatile List<KeptCopy> copies = List.of();
     private volatile long bytes;
@@ -33,10 +37,7 @@ public final class KeptCopiesMonitor implements AutoCloseable {
     KeptCopiesMonitor(DataDir dir) {
         this.dir = dir;
         scan();
-        scanner = MemberThreads.system().poll("kept-copies", () -> {
-            scan();
-            return TimeUnit.SECONDS.toMillis(SCAN_SECONDS);
-        });
+        var unused = scanner.scheduleWithFixedDelay(this::scan, SCAN_SECONDS, SCAN_SECONDS, TimeUnit.SECONDS);
     }
 
     /** The size of the files in these directories. */
@@ -86,6 +87,6 @@ public final class KeptCopiesMonitor implements AutoCloseable {
 
     @Override
     public void close() {
-        scanner.close();
+        scanner.shutdown();
     }
 }
