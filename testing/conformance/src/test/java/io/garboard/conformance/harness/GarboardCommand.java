@@ -18,8 +18,8 @@ public final class GarboardCommand {
 
     private static final String JAR_DEFAULTS = "-XX:+UseSerialGC " + CHEAP_JIT;
 
-    /** The heap under a memory limit of 1 GiB, up to which the launcher chooses the serial collector. */
-    private static final int SERIAL_HEAP_MIB_MAX = 409;
+    /** The heap under a memory limit of just below 384 MiB, up to which the launcher chooses the serial collector. */
+    private static final int SERIAL_HEAP_MIB_MAX = 152;
 
     private GarboardCommand() {}
 
