@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Memory for long responses, in pieces that are reused as soon as they have been sent. Netty's allocator would give each long list
- * new memory, which Java zeroes. The garbage collector frees idle pieces, so one list does not keep its memory. Thread-safe.
+ * new memory, which Java zeroes. The garbage collector may free idle pieces. Thread-safe.
  */
 final class PiecePool {
 

@@ -10,7 +10,6 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import java.io.ByteArrayOutputStream;
-import java.lang.ref.Reference;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -94,8 +93,8 @@ final class AnswerPiecesTest {
         assertThat(again.readableBytes()).isZero();
         assertThat(again.writableBytes()).isEqualTo(PiecePool.PIECE_BYTES);
         assertThat(again.getByte(0)).as("the memory that came back").isEqualTo((byte) 1);
-        // Otherwise the idle memory might have been collected.
-        Reference.reachabilityFence(first);
+        // Using it here also keeps its idle memory from being collected.
+        assertThat(first.refCnt()).isZero();
         List.of(second, third, again).forEach(ByteBuf::release);
     }
 
