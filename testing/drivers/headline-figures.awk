@@ -69,6 +69,7 @@ END {
     figure("Write p50, ms", p50[60])
     figure("Write p99, ms", p99[60])
     figure("During a compaction: write p99, ms", p99[120])
+    figure("Failed requests", field(whole, "failed"))
     figure("Anonymous memory of a member, MiB", most(anonymous) / 3)
   } else if (section == "largest") {
     figure("Write p99, ms", field(whole, "p99"))
