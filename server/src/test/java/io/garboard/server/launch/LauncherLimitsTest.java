@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -35,6 +37,22 @@ class LauncherLimitsTest {
     void limitsDecideTheOptions(String cgroup, String file, String limit, String option, @TempDir Path root)
             throws Exception {
         assertThat(launch(root, cgroup, file, limit, "")).contains(option);
+    }
+
+    @Test
+    void theHeapGrowsUntilG1NeedNotMarkIt(@TempDir Path root) throws Exception {
+        String options = launch(root, "0::/", "memory.max", "536870912", "");
+        int fullestPercent = 100 - number(options, "MinHeapFreeRatio");
+        assertThat(fullestPercent).isLessThanOrEqualTo(number(options, "InitiatingHeapOccupancyPercent"));
+    }
+
+    private static int number(String options, String name) {
+        return Pattern.compile("-XX:" + name + "=(\\d+)")
+                .matcher(options)
+                .results()
+                .mapToInt(match -> Integer.parseInt(match.group(1)))
+                .findFirst()
+                .orElseThrow();
     }
 
     @ParameterizedTest
