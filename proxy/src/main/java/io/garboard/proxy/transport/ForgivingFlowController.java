@@ -68,9 +68,18 @@ final class ForgivingFlowController implements Http2RemoteFlowController {
         private boolean tracked;
         private int blockedChecks;
 
+        /** Reported as queued, and not yet as left. The payload's size will not do: a merge after a failed write lowers it. */
+        private int countedBytes;
+
         Forgiving(Http2Stream stream, FlowControlled payload) {
             this.stream = stream;
             this.payload = payload;
+            this.countedBytes = payload.size();
+        }
+
+        private void left(int sizeBytes) {
+            countedBytes -= sizeBytes;
+            sent.left(sizeBytes);
         }
 
         private void track() {
@@ -88,8 +97,8 @@ final class ForgivingFlowController implements Http2RemoteFlowController {
         @Override
         public void error(ChannelHandlerContext ctx, Throwable cause) {
             forget();
+            left(countedBytes);
             // The codec looks for its own exception among the causes, and finds that only a stream is concerned.
-            sent.left(payload.size());
             boolean streamOnly = cause instanceof Http2Exception e && Http2Exception.isStreamError(e);
             payload.error(ctx, streamOnly ? new ClosedStreamException(cause) : cause);
         }
@@ -107,15 +116,14 @@ final class ForgivingFlowController implements Http2RemoteFlowController {
 
         @Override
         public void write(ChannelHandlerContext ctx, int allowedBytes) {
-            int before = payload.size();
-            if (allowedBytes > 0 || before == 0) {
+            if (allowedBytes > 0 || payload.size() == 0) {
                 sent.writing();
             }
             payload.write(ctx, allowedBytes);
-            int written = before - payload.size();
+            int written = countedBytes - payload.size();
             if (written > 0) {
                 blockedChecks = 0;
-                sent.left(written);
+                left(written);
             }
         }
 
@@ -124,6 +132,7 @@ final class ForgivingFlowController implements Http2RemoteFlowController {
             if (!(next instanceof Forgiving other) || !payload.merge(ctx, other.payload)) {
                 return false;
             }
+            countedBytes += other.countedBytes;
             other.forget();
             track();
             return true;
