@@ -89,6 +89,24 @@ final class StalledClientTest {
         assertThat(proxy.member.watch().streams).hasSize(1);
     }
 
+    /** As etcdctl does. Together they read several times the limit of all buffers. */
+    @ParameterizedTest
+    @ValueSource(ints = {70_000, 200_000, 400_000})
+    void clientsThatReadAListAndDisconnectLeaveRoomForTheNext(int valueBytes) throws Exception {
+        other.put(put("k", valueBytes)).get(90, SECONDS);
+        for (int i = 0; i < 3 * 2 * MIB / valueBytes; i++) {
+            try (RawHttp2 client = connect()) {
+                client.openWindows();
+                list(client, 1);
+                int dataBytes = 0;
+                for (RawHttp2.Frame frame = client.read(); !frame.endsStream(); frame = client.read()) {
+                    dataBytes += frame.type() == RawHttp2.DATA ? frame.payload().remaining() : 0;
+                }
+                assertThat(dataBytes).isGreaterThan(valueBytes);
+            }
+        }
+    }
+
     /** The connection is busy, so only the stream stands still. */
     @Test
     void aListThatABusyClientLeavesUnreadIsReset() throws Exception {

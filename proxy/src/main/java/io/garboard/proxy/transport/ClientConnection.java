@@ -107,6 +107,8 @@ public final class ClientConnection implements AnswerRoom {
     void closed() {
         closed = true;
         closing = true;
+        // Reports that nothing is buffered any more. No later check would correct the global total.
+        unread(0);
         advanceLater();
     }
 

@@ -110,6 +110,14 @@ final class ClientConnectionTest {
         assertThat(all.bytes()).isZero();
     }
 
+    @Test
+    void unreadRequestsNoLongerCountOnceTheConnectionIsClosed() {
+        connection.unread(ONE_BYTES);
+        assertThat(all.bytes()).isEqualTo(ONE_BYTES);
+        connection.closed();
+        assertThat(all.bytes()).isZero();
+    }
+
     /** Looking for room again and again would keep the event loop from the end that it waits for. */
     @Test
     void whileItClosesWhoeverWaitsIsLeftAloneUntilItsEnd() {

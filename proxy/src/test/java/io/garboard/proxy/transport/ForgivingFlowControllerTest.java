@@ -67,12 +67,23 @@ final class ForgivingFlowControllerTest {
     /** What stayed counted would be lost to all clients, since they share one limit. */
     @Test
     void nothingStaysCountedIfAResponseFollowsAFailedWrite() throws Http2Exception {
+        sendAfterAFailedWrite();
+        stream.close();
+        assertThat(unsentBytes).isZero();
+    }
+
+    @Test
+    void nothingStaysCountedIfThatResponseIsWritten() throws Http2Exception {
+        sendAfterAFailedWrite();
+        encoder.flowController().incrementWindowSize(stream, 3_000);
+        encoder.flowController().writePendingBytes();
+        assertThat(unsentBytes).isZero();
+    }
+
+    private void sendAfterAFailedWrite() throws Http2Exception {
         send(3_000);
         List.copyOf(socketWrites).forEach(write -> write.setFailure(new IOException("Connection reset by peer")));
         send(20);
-
-        stream.close();
-        assertThat(unsentBytes).isZero();
     }
 
     private void send(int bytes) throws Http2Exception {
