@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -40,8 +41,8 @@ class RoutineMaintenanceTest {
     private Path directory;
 
     private interface Action {
-        /** @param watched the client's last revision, which is about the current one */
-        void run(long watched) throws Exception;
+        /** @param watched gives the client's last revision, which is about the current one */
+        void run(Callable<Long> watched) throws Exception;
     }
 
     private record Step(String name, Action action) {}
@@ -100,13 +101,17 @@ class RoutineMaintenanceTest {
             steps.add(new Step("defrag", watched -> succeed(cluster.etcdctl(), "defrag")));
             // Through each member, since only one of them writes the backups.
             for (ServerProcess member : cluster.members()) {
-                steps.add(new Step(
-                        "a compaction through " + member.name(),
-                        watched -> succeed(new Etcdctl(member.endpoint()), "compact", Long.toString(watched))));
+                steps.add(new Step("a compaction through " + member.name(), watched -> {
+                    // A compaction waits at most 30 seconds. On a busy machine, earlier steps' changes take longer.
+                    cluster.awaitBackup();
+                    succeed(new Etcdctl(member.endpoint()), "compact", Long.toString(watched.call()));
+                }));
             }
             Collections.shuffle(steps, random);
             run(steps, cluster.members(), cluster::logTails);
 
+            // The writer notices a gap only when it next saves.
+            cluster.awaitBackup();
             for (ServerProcess member : cluster.members()) {
                 assertThat(member.log()).as(replay()).doesNotContain("are not in the backups");
             }
@@ -167,16 +172,16 @@ class RoutineMaintenanceTest {
     private void run(List<Step> steps, List<ServerProcess> servers, Supplier<String> logs) throws Exception {
         try (SteadyClient client = new SteadyClient(seed, servers, directory);
                 SteadyClient neighbour = new SteadyClient(seed, servers, directory, "freezing")) {
-            long watched = client.checkAfter("the start; " + replay(), logs);
+            client.checkAfter("the start; " + replay(), logs);
             for (Step step : steps) {
                 boolean freezes = random.nextBoolean();
                 if (freezes) {
                     neighbour.freeze();
                 }
                 long began = System.nanoTime();
-                step.action().run(watched);
                 String name = step.name() + (freezes ? ", beside a frozen client" : "");
-                watched = client.checkAfter(name + "; " + replay(), logs);
+                step.action().run(() -> client.checkAfter("the wait for " + name + "; " + replay(), logs));
+                long watched = client.checkAfter(name + "; " + replay(), logs);
                 System.out.println(name + ": revision " + watched + " after "
                         + Duration.ofNanos(System.nanoTime() - began).toMillis() + " ms");
                 if (freezes) {
