@@ -69,8 +69,14 @@ final class Browser implements AutoCloseable {
 
     /** Waits for an element that a reader sees and that has this text, among others. */
     String await(String selector, String text) {
+        return await(selector, text, () -> {});
+    }
+
+    /** The same, for something that the page shows only while it happens. */
+    String await(String selector, String text, Runnable repeated) {
         String[] seen = {""};
         Await.until(PATIENCE, () -> "no '" + text + "' in " + selector + ", but:\n" + seen[0], () -> {
+            repeated.run();
             try {
                 WebElement element = driver.findElement(By.cssSelector(selector));
                 seen[0] = element.isDisplayed() ? element.getText() : "";

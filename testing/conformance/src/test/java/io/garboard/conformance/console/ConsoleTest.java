@@ -134,10 +134,9 @@ final class ConsoleTest {
             browser.await("#view table", "/registry/pods/busy/web-2");
 
             browser.open("activity");
-            browser.await("#view h1", "");
-            put(client, "/registry/pods/busy/web-1", "y");
-            // Counting has begun with the first answer, and goes on while the page is open.
-            browser.await("#view", "pods");
+            browser.await("#view h1", "Requests by client");
+            // Counting begins with the page's first request, and it shows only the last seconds.
+            browser.await("#view", "pods", () -> put(client, "/registry/pods/busy/web-1", "y"));
         }
     }
 
