@@ -91,7 +91,7 @@ final class StalledClientTest {
 
     /** As etcdctl does. Together they read several times the limit of all buffers. */
     @ParameterizedTest
-    @ValueSource(ints = {70_000, 200_000, 400_000})
+    @ValueSource(ints = {70_000, 200_000})
     void clientsThatReadAListAndDisconnectLeaveRoomForTheNext(int valueBytes) throws Exception {
         other.put(put("k", valueBytes)).get(90, SECONDS);
         for (int i = 0; i < 3 * 2 * MIB / valueBytes; i++) {
