@@ -171,7 +171,12 @@ public final class Uploads {
         if (all.uploads.tryTake(connection, sizeBytes)) {
             return all.uploads;
         }
-        return mayPass && all.fastUploads.tryTake(connection, sizeBytes) ? all.fastUploads : null;
+        if (!mayPass) {
+            // A cancelled request may have left this connection in that queue, where it would block the others.
+            all.fastUploads.leave(connection);
+            return null;
+        }
+        return all.fastUploads.tryTake(connection, sizeBytes) ? all.fastUploads : null;
     }
 
     private void leaveQueues() {

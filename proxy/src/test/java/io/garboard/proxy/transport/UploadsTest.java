@@ -157,6 +157,27 @@ final class UploadsTest {
     }
 
     @Test
+    void aCancelledRequestGivesUpItsPlaceAmongTheFastOnes() {
+        assertThat(new Put(connection(), 8 * MIB).admitted).isTrue();
+        Put passing = new Put(connection(), 4 * MIB);
+        passing.fillWindowIn(2);
+        assertThat(passing.admitted).isTrue();
+
+        ClientConnection slow = connection();
+        Put whole = new Put(slow, 100_000);
+        whole.slot.uploading(100_000, 5_000_000_000L);
+        assertThat(whole.admitted).isFalse();
+        assertThat(new Put(slow, MIB).admitted).isFalse();
+        whole.end();
+        passing.end();
+        runLoop();
+
+        Put fast = new Put(connection(), MIB);
+        fast.fillWindowIn(2);
+        assertThat(fast.admitted).isTrue();
+    }
+
+    @Test
     void aSlowClientIsNotBlamedWhileOthersTakeTurns() {
         ClientConnection slow = connection();
         assertThat(new Put(slow, MIB).admitted).isTrue();
