@@ -117,7 +117,7 @@ final class RawHttp2 implements AutoCloseable {
         literal(block, ":path", path);
         literal(block, ":authority", "localhost");
         if (method.equals("POST")) {
-            literal(block, "content-type", "application/grpc");
+            literal(block, "content-type", path.startsWith("/v3/") ? "application/json" : "application/grpc");
         }
         literal(block, "te", "trailers");
         for (int i = 0; i < moreHeaders.length; i += 2) {

@@ -1,5 +1,6 @@
 package io.garboard.proxy;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -7,6 +8,8 @@ import com.google.protobuf.ByteString;
 import io.garboard.etcd.rpc.KVGrpc.KVFutureStub;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.RangeRequest;
+import io.garboard.proxy.fake.FakeKv;
+import io.garboard.proxy.transport.ClientConnection;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -31,6 +34,8 @@ final class StalledClientTest {
             .setSortTarget(RangeRequest.SortTarget.MOD)
             .setSortOrder(RangeRequest.SortOrder.ASCEND)
             .build();
+
+    private static final String JSON_LIST = "{\"key\":\"aw==\",\"range_end\":\"bA==\"}";
 
     private final RunningProxy proxy =
             new RunningProxy(config -> config.connections(new ConnectionLimits(1_000, 20_000, 2 * MIB, 2 * MIB)));
@@ -105,6 +110,40 @@ final class StalledClientTest {
                 assertThat(dataBytes).isGreaterThan(valueBytes);
             }
         }
+    }
+
+    /** The HTTP library ends the calls of an HTTP/1.1 connection only some time after it has closed. */
+    @Test
+    void theListOfAnHttp1ClientThatDisconnectsIsNotReadIntoFullBuffers() throws Exception {
+        fillBuffers();
+        RawHttp1 client = new RawHttp1(proxy.url().port());
+        client.send("POST /v3/kv/range HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: " + JSON_LIST.length()
+                + "\r\n\r\n" + JSON_LIST);
+        assertThatClosingCancelsTheList(client);
+    }
+
+    @Test
+    void theJsonListOfAnHttp2ClientThatDisconnectsIsNotReadIntoFullBuffers() throws Exception {
+        fillBuffers();
+        RawHttp2 client = connect();
+        client.call(1, "/v3/kv/range");
+        client.frame(RawHttp2.DATA, RawHttp2.END_STREAM, 1, JSON_LIST.getBytes(UTF_8));
+        client.flush();
+        assertThatClosingCancelsTheList(client);
+    }
+
+    /** A stalled client would be reset after a few seconds, whereas these bytes stay. */
+    private void fillBuffers() throws Exception {
+        store(1);
+        ((ClientConnection) proxy.member.kv().context.room()).responseCreated(2 * MIB);
+    }
+
+    private void assertThatClosingCancelsTheList(AutoCloseable client) throws Exception {
+        FakeKv kv = proxy.member.kv();
+        Eventually.isTrue("the list has arrived", () -> !kv.ranges.isEmpty());
+        client.close();
+        Eventually.isTrue("the list waits no longer", () -> kv.reads.get() + kv.cancelledReads.get() > 0);
+        assertThat(kv.reads).hasValue(0);
     }
 
     /** The connection is busy, so only the stream stands still. */

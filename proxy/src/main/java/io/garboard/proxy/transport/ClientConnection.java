@@ -107,7 +107,11 @@ public final class ClientConnection implements AnswerRoom {
     void closed() {
         closed = true;
         closing = true;
-        // Reports that nothing is buffered any more. No later check would correct the global total.
+        buffersFreed();
+    }
+
+    /** Called when the socket has closed. No later check would correct the global total. */
+    void buffersFreed() {
         unread(0);
         advanceLater();
     }

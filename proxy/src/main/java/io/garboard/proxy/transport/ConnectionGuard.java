@@ -59,6 +59,12 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
     /** For a last frame to reach a client that still reads. */
     private static final long FAREWELL_MILLIS = 200;
 
+    /**
+     * Armeria aborts the calls of an HTTP/1.1 connection one second after it has closed ({@code
+     * HttpServerHandler.channelInactive}). Until this time has passed, the limits of an open connection apply to them.
+     */
+    private static final long HTTP1_ABORT_MILLIS = 2_000;
+
     /** Of one event loop: it needs some milliseconds for them. */
     private static final int MANY_TASKS = 16;
 
@@ -317,7 +323,12 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
         reader.close();
         super.channelInactive(ctx);
         // Not before: for a call that has not ended, the member would read all that waits.
-        client.closed();
+        if (http1Requests == 0) {
+            client.closed();
+        } else {
+            client.buffersFreed();
+            var unused = channel.eventLoop().schedule(client::closed, HTTP1_ABORT_MILLIS, TimeUnit.MILLISECONDS);
+        }
     }
 
     // ---- what goes out ----
@@ -408,7 +419,9 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
         }
         closing = true;
         reader.close();
-        client.closing();
+        if (streams != null) {
+            client.closing();
+        }
         channel.config().setAutoRead(false);
         closeInTurns(ctx, promise);
     }

@@ -63,6 +63,9 @@ public final class FakeKv implements KvService {
     /** How many ranges were read. */
     public final AtomicInteger reads = new AtomicInteger();
 
+    /** How many ranges were not read, because their calls had ended. */
+    public final AtomicInteger cancelledReads = new AtomicInteger();
+
     /** How many transactions there were. Of what they ask for, only ranges are answered. */
     public final AtomicInteger txns = new AtomicInteger();
 
@@ -106,6 +109,7 @@ public final class FakeKv implements KvService {
             ResponseCallback<RangeResponse> callback,
             java.util.function.Supplier<RangeResponse> read) {
         if (context.isEnded()) {
+            cancelledReads.incrementAndGet();
             callback.fail(EtcdError.REQUEST_CANCELED);
         } else if (context.room()
                 .isFree(!request.getRangeEnd().isEmpty(), () -> read(context, request, callback, read))) {
