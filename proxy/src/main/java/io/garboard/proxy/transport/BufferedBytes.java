@@ -66,6 +66,11 @@ final class BufferedBytes {
         }
     }
 
+    /** Undoes {@link #await}. */
+    void stopWaiting(ClientConnection connection) {
+        waitingReaders.remove(connection);
+    }
+
     /** Without the reservations. */
     long bytes() {
         return responseBytes.get() + requestBytes.get();

@@ -107,6 +107,7 @@ public final class ClientConnection implements AnswerRoom {
     void closed() {
         closed = true;
         closing = true;
+        all.stopWaiting(this);
         buffersFreed();
     }
 

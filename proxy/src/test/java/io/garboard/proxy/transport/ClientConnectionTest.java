@@ -118,6 +118,19 @@ final class ClientConnectionTest {
         assertThat(all.bytes()).isZero();
     }
 
+    /** While the buffers stay full, each client that times out and reconnects would leave one behind. */
+    @Test
+    void aClosedConnectionNoLongerWaitsForBuffers() {
+        all.countResponses(4 * ONE_BYTES);
+        assertThat(connection.isFree(true, () -> {})).isFalse();
+        runLoop();
+        connection.closed();
+        runLoop();
+
+        all.countResponses(-4 * ONE_BYTES);
+        assertThat(loop).as("wakeups").isEmpty();
+    }
+
     /** Looking for room again and again would keep the event loop from the end that it waits for. */
     @Test
     void whileItClosesWhoeverWaitsIsLeftAloneUntilItsEnd() {
