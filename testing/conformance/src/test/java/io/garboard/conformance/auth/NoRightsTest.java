@@ -20,6 +20,7 @@ import io.garboard.etcd.rpc.AuthUserGrantRoleRequest;
 import io.garboard.etcd.rpc.AuthUserListRequest;
 import io.garboard.etcd.rpc.AuthenticateRequest;
 import io.garboard.etcd.rpc.ClusterGrpc;
+import io.garboard.etcd.rpc.DeleteRangeRequest;
 import io.garboard.etcd.rpc.KVGrpc;
 import io.garboard.etcd.rpc.LeaseGrantRequest;
 import io.garboard.etcd.rpc.LeaseGrpc;
@@ -27,6 +28,9 @@ import io.garboard.etcd.rpc.MaintenanceGrpc;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.etcd.rpc.RangeResponse;
+import io.garboard.etcd.rpc.RequestOp;
+import io.garboard.etcd.rpc.TxnRequest;
+import io.garboard.etcd.rpc.TxnResponse;
 import io.garboard.etcd.rpc.WatchCreateRequest;
 import io.garboard.etcd.rpc.WatchGrpc;
 import io.garboard.etcd.rpc.WatchProgressRequest;
@@ -135,7 +139,7 @@ class NoRightsTest {
         }
     }
 
-    /** Each may do one thing with its own key; there is none. */
+    /** Each may do one thing with its own key. */
     private static void addUsers(AuthGrpc.AuthBlockingStub auth) {
         for (String name : List.of("root", "READ", "WRITE", "READWRITE")) {
             auth.userAdd(AuthUserAddRequest.newBuilder()
@@ -194,10 +198,10 @@ class NoRightsTest {
         String call = method.getFullMethodName() + " " + request;
         try {
             if (method.getType() == MethodType.UNARY) {
-                check(call, ClientCalls.blockingUnaryCall(caller, method, options, request));
+                check(call, request, ClientCalls.blockingUnaryCall(caller, method, options, request));
             } else {
                 ClientCalls.blockingServerStreamingCall(caller, method, options, request)
-                        .forEachRemaining(response -> check(call, response));
+                        .forEachRemaining(response -> check(call, request, response));
             }
             return false;
         } catch (StatusRuntimeException e) {
@@ -242,7 +246,7 @@ class NoRightsTest {
                 }
                 assertThat(next).as("an answer to " + create).isInstanceOf(WatchResponse.class);
                 WatchResponse response = (WatchResponse) next;
-                assertThat(response.toString()).as("watch " + create).doesNotContain("hidden");
+                assertThat(withoutOwnValues(response)).as("watch " + create).doesNotContain("hidden");
                 if (response.getCanceled() || response.getWatchId() == PROGRESS_ID) {
                     return response.getCanceled();
                 }
@@ -252,7 +256,34 @@ class NoRightsTest {
         }
     }
 
-    private static void check(String call, Object response) {
-        assertThat(response.toString()).as(call).doesNotContain("hidden").doesNotContain("count:", "deleted:");
+    /** Only an operation on the user's own key may count or delete anything. */
+    private static void check(String call, Object request, Object response) {
+        assertThat(withoutOwnValues(response)).as(call).doesNotContain("hidden");
+        if (request instanceof TxnRequest txn && response instanceof TxnResponse result) {
+            List<RequestOp> branch = result.getSucceeded() ? txn.getSuccessList() : txn.getFailureList();
+            for (int i = 0; i < result.getResponsesCount(); i++) {
+                check(call, contentOf(branch.get(i)), contentOf(result.getResponses(i)));
+            }
+        } else if (!selectsOwnKeyAlone(request)) {
+            assertThat(response.toString()).as(call).doesNotContain("count:", "deleted:");
+        }
+    }
+
+    private static Object contentOf(Message oneof) {
+        return oneof.getAllFields().values().stream().findFirst().orElse(oneof);
+    }
+
+    private static boolean selectsOwnKeyAlone(Object request) {
+        if (request instanceof RangeRequest range) {
+            return range.getKey().equals(OWN) && range.getRangeEnd().isEmpty();
+        }
+        return request instanceof DeleteRangeRequest delete
+                && delete.getKey().equals(OWN)
+                && delete.getRangeEnd().isEmpty();
+    }
+
+    /** Requests draw their values from {@link #KEYS}, so users store the hidden name under their own key. */
+    private static String withoutOwnValues(Object response) {
+        return response.toString().replaceAll("value: \"hidden(-key)?\"", "");
     }
 }
