@@ -15,7 +15,8 @@ public enum Release {
     FOURTH("8bd89a11"),
     FIFTH("c64d92b7"),
     SIXTH("4cf03774"),
-    SEVENTH("c9857fa0");
+    SEVENTH("c9857fa0"),
+    EIGHTH("ab54df13");
 
     private final String commit;
 
