@@ -28,8 +28,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves the overview on the client and console URLs of a member that waits to start. Other HTTP requests get 503. gRPC clients get no
- * usable connection, so that they never pick this member.
+ * Serves the overview on the client and console URLs of a member that waits to start. Probes get 503. gRPC and JSON clients get no
+ * usable connection, so that they turn to another member.
  */
 public final class WaitingListeners implements AutoCloseable {
     /** Answered in protobuf on the client URLs, and in JSON on the console's. */
@@ -52,6 +52,11 @@ public final class WaitingListeners implements AutoCloseable {
                     config.reusePort() ? List.of() : config.clientUrls(),
                     server -> server.childChannelPipelineCustomizer(pipeline -> pipeline.addFirst(new SettingsGate()))
                             .service(OVERVIEW, new AccessControl(this::answerCommand, config.access()))
+                            .withRoute(route -> route.pathPrefix("/v3/")
+                                    .pathPrefix("/v3beta/")
+                                    // Otherwise Armeria responds to a large request with 413.
+                                    .maxRequestLength(0)
+                                    .build((ctx, request) -> disconnect(ctx)))
                             .serviceUnder("/", (ctx, request) -> unavailable())
                             .decorator(WaitingListeners::admit));
             listen(
@@ -97,6 +102,14 @@ public final class WaitingListeners implements AutoCloseable {
     private static HttpResponse unavailable() {
         return HttpAnswers.error(
                 HttpStatus.SERVICE_UNAVAILABLE, "This member is waiting to start. garboard status says why.");
+    }
+
+    /** Patroni tries another member only after a connection error, and stays with one that responds with 503. */
+    private static HttpResponse disconnect(ServiceRequestContext ctx) {
+        Channel channel = Objects.requireNonNull(ctx.log().partial().channel());
+        // Below the HTTP/2 handler, which would wait for this request to finish.
+        var unused = channel.pipeline().firstContext().close();
+        return unavailable();
     }
 
     private static HttpResponse admit(HttpService service, ServiceRequestContext ctx, HttpRequest request)

@@ -36,12 +36,30 @@ final class WaitingListenersTest {
     }
 
     @Test
-    void http1Gets503() throws Exception {
+    void probesGet503() throws Exception {
         try (RawHttp1 client = new RawHttp1(port)) {
-            for (String path : List.of("/health", "/metrics", "/readyz", "/v3/kv/range")) {
+            for (String path : List.of("/health", "/metrics", "/readyz", "/version")) {
                 client.send("GET " + path + " HTTP/1.1\r\nHost: localhost\r\n\r\n");
                 assertThat(client.readStatus()).as(path).isEqualTo("503");
             }
+        }
+    }
+
+    @Test
+    void apiCallsLoseTheirConnection() throws Exception {
+        for (String path : List.of("/v3/kv/range", "/v3beta/watch")) {
+            try (RawHttp1 client = new RawHttp1(port)) {
+                client.send("POST " + path + " HTTP/1.1\r\nHost: localhost\r\nContent-Length: 2\r\n\r\n{}");
+                assertThat(client.readStatus()).as(path).isEmpty();
+            }
+        }
+    }
+
+    @Test
+    void largeApiCallsGetNo413() throws Exception {
+        try (RawHttp1 client = new RawHttp1(port)) {
+            client.send("POST /v3/kv/put HTTP/1.1\r\nHost: localhost\r\nContent-Length: 100000\r\n\r\n");
+            assertThat(client.readStatus()).isEmpty();
         }
     }
 
