@@ -7,6 +7,7 @@ import io.garboard.core.raft.RaftCore;
 import io.garboard.core.raft.RaftPosition;
 import io.garboard.core.raft.Ready.SnapshotInstall;
 import io.garboard.core.raft.RoleKind;
+import io.garboard.core.raft.VoteRefusal;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -181,6 +182,14 @@ final class NodeState {
             for (LeadershipMove move = core.takeMove(); move != null; move = core.takeMove()) {
                 state.moves.merge(move, 1L, Long::sum);
                 LOG.info("leadership moves: reason={} term={}: {}", move.label(), core.term(), move.text());
+            }
+            for (VoteRefusal vote = core.takeRefusal(); vote != null; vote = core.takeRefusal()) {
+                LOG.info(
+                        "{} refused: candidate={} term={}: {}",
+                        vote.preVote() ? "pre-vote" : "vote",
+                        Long.toHexString(vote.candidateId()),
+                        vote.term(),
+                        vote.reason().text());
             }
             if (state.lacksEntries != core.lacksEntries()) {
                 publishLack(core.lacksEntries());

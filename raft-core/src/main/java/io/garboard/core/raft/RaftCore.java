@@ -22,6 +22,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RaftCore {
 
+    private static final int REFUSALS_MAX = 16;
+
     private final RaftConfig config;
     private final RandomGenerator random;
     private final RaftLog log;
@@ -38,6 +40,10 @@ public final class RaftCore {
     private final YieldBackoff yields;
 
     private final ArrayDeque<LeadershipMove> moves = new ArrayDeque<>();
+    private final ArrayDeque<VoteRefusal> refusals = new ArrayDeque<>();
+
+    /** The latest distinct refusals. A candidate repeats its pre-vote at every election timeout. */
+    private final ArrayDeque<VoteRefusal> recentRefusals = new ArrayDeque<>();
 
     /**
      * Takes up where a member left off; {@link #tick} sets it going.
@@ -158,6 +164,23 @@ public final class RaftCore {
 
     void moved(LeadershipMove reason) {
         moves.add(reason);
+    }
+
+    /** The next refused vote that this member has to report; null if there is none. The oldest are dropped if nobody asks. */
+    public @Nullable VoteRefusal takeRefusal() {
+        return refusals.poll();
+    }
+
+    void refused(Message.VoteRequest request, VoteRefusal.Reason reason) {
+        VoteRefusal refusal = new VoteRefusal(request.from(), request.term(), request.preVote(), reason);
+        if (recentRefusals.contains(refusal)) {
+            return;
+        }
+        if (recentRefusals.size() == REFUSALS_MAX) {
+            refusals.remove(recentRefusals.remove());
+        }
+        recentRefusals.add(refusal);
+        refusals.add(refusal);
     }
 
     /**

@@ -65,9 +65,19 @@ abstract class Role implements Message.Handler {
         if (granted && !request.preVote()) {
             core.termState().voteFor(request.from());
             votedForOther();
+        } else if (!granted) {
+            core.refused(request, refusalReason(request, mayVote));
         }
         long term = granted ? request.term() : core.term();
         core.send(new VoteResponse(core.id(), request.from(), term, request.preVote(), granted));
+    }
+
+    private VoteRefusal.Reason refusalReason(VoteRequest request, boolean mayVote) {
+        if (!mayVote) {
+            return leaderId() == 0 ? VoteRefusal.Reason.ALREADY_VOTED : VoteRefusal.Reason.HAS_LEADER;
+        }
+        LogPosition end = new LogPosition(request.lastIndex(), request.lastTerm());
+        return end.isBefore(core.log().end()) ? VoteRefusal.Reason.STALE_LOG : VoteRefusal.Reason.LOST_ENTRIES;
     }
 
     /** A real vote was given away. */

@@ -112,6 +112,7 @@ final class TermState {
         if (message instanceof VoteRequest request) {
             if (role.hasFreshLeader() && !request.transfer()) {
                 // A member that does not hear the leader, or was removed, must not disturb those that do.
+                core.refused(request, VoteRefusal.Reason.HAS_LEADER);
                 return false;
             }
             if (request.preVote()) {
@@ -129,8 +130,11 @@ final class TermState {
         if (message.isFromLeader()) {
             // A leader that came back: our term deposes it.
             core.send(new AppendResponse(core.id(), message.from(), term, false, 0, 0, 0));
-        } else if (message instanceof VoteRequest request && request.preVote()) {
-            core.send(new VoteResponse(core.id(), request.from(), term, true, false));
+        } else if (message instanceof VoteRequest request) {
+            core.refused(request, VoteRefusal.Reason.STALE_TERM);
+            if (request.preVote()) {
+                core.send(new VoteResponse(core.id(), request.from(), term, true, false));
+            }
         }
     }
 }
