@@ -194,14 +194,15 @@ final class InspectCommand implements Callable<Integer> {
     }
 
     private static String describe(Step step, DirState state) {
-        if (step instanceof Step.Start start) {
+        if (step instanceof Step.Run start) {
             if (!state.hasWal()) {
                 return state.engine() == DirState.Engine.ABSENT
                         ? "bootstraps or joins a cluster, as --initial-cluster-state says"
                         : "fails unless the backend is empty, because there is no WAL in "
                                 + state.dir().wal() + ": check --wal-dir";
             }
-            return "tries this data" + (start.forceNewCluster() ? " as the only member of its cluster" : "")
+            return "tries this data"
+                    + (start instanceof Step.ForceNewCluster ? " as the only member of its cluster" : "")
                     + ". Whether that works is not known: inspect reads neither its rows and WAL records nor the member's settings. The log says why a start has failed";
         } else if (step instanceof Step.Finish finish) {
             return "completes or undoes the interrupted operation (" + label(finish.operation())

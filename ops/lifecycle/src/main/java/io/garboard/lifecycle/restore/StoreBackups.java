@@ -179,7 +179,7 @@ public final class StoreBackups implements Backups {
         } catch (IOException e) {
             return ErrorText.of(e);
         }
-        return new RejectionRecord(setting.values()).isIn(store())
+        return new RejectionRecord(setting.values().marker()).isIn(store())
                 ? "it was rejected before. Remove the setting, or change its id to try it again"
                 : "";
     }
@@ -211,7 +211,7 @@ public final class StoreBackups implements Backups {
 
     @Override
     public void recordRejection(ClusterGoal.Restore setting) throws IOException {
-        new RejectionRecord(setting.values()).writeTo(store());
+        new RejectionRecord(setting.values().marker()).writeTo(store());
     }
 
     @Override

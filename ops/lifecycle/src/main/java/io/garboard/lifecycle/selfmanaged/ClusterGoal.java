@@ -58,12 +58,8 @@ public record ClusterGoal(
         /** The revision of a setting whose time or revision is given without a value. No backup matches it. */
         public static final long EMPTY_TARGET = -1;
 
-        public String decision() {
-            return decision(id);
-        }
-
-        public static String decision(String id) {
-            return "restore-" + id;
+        public Decision decision() {
+            return Decision.restore(id);
         }
 
         /** Whether it names no point and no timeline. */
@@ -72,17 +68,17 @@ public record ClusterGoal(
         }
 
         /** Recorded if it was carried out with these values. */
-        public String values() {
-            return valuesOf(decision(), to + " " + revision + " " + timeline);
+        public Decision values() {
+            return decision().withValues(to + " " + revision + " " + timeline);
         }
 
         /** Recorded if it was impossible with these values. Otherwise it would act once the backups reach its time. */
-        public String rejection() {
-            return "rejected-" + values();
+        public Decision rejection() {
+            return values().rejected();
         }
 
         public boolean isPending(Collection<String> decisions) {
-            return !decisions.contains(decision()) && !decisions.contains(rejection());
+            return !decision().isIn(decisions) && !rejection().isIn(decisions);
         }
     }
 
@@ -97,23 +93,18 @@ public record ClusterGoal(
             return id.startsWith("disposable-");
         }
 
-        public String decision() {
-            return "continue-from-" + id;
+        public Decision decision() {
+            return Decision.continueFrom(id);
         }
 
         /** Recorded if it was carried out with this member. */
-        public String values() {
-            return valuesOf(decision(), member);
-        }
-
-        /** Whether a decision is the {@link #values} of some setting. */
-        static boolean wasCarriedOut(String decision) {
-            return decision.startsWith("continue-from-") && decision.contains(".");
+        public Decision values() {
+            return decision().withValues(member);
         }
 
         /** Recorded once the member has run with the setting, and a majority that it reached elected no leader. */
-        public String leaderless() {
-            return "leaderless-" + decision();
+        public Decision leaderless() {
+            return decision().leaderless();
         }
     }
 
@@ -175,15 +166,6 @@ public record ClusterGoal(
         return members.size() / 2 + 1;
     }
 
-    private static String valuesOf(String decision, String values) {
-        return decision + "." + Integer.toHexString(values.hashCode());
-    }
-
-    /** Whether a setting's id was carried out with other values than it has now. */
-    static boolean hasChanged(String decision, String values, Collection<String> decisions) {
-        return !decisions.contains(values) && decisions.stream().anyMatch(each -> each.startsWith(decision + "."));
-    }
-
     public boolean hasPendingRestore(Collection<String> decisions) {
         return restore != null && restore.isPending(decisions);
     }
@@ -193,12 +175,12 @@ public record ClusterGoal(
     }
 
     /** The decisions of the settings that are neither carried out nor rejected. */
-    public List<String> pending(Collection<String> decisions) {
-        List<String> pending = new ArrayList<>();
+    public List<Decision> pending(Collection<String> decisions) {
+        List<Decision> pending = new ArrayList<>();
         if (restore != null && restore.isPending(decisions)) {
             pending.add(restore.decision());
         }
-        if (continueFrom != null && !decisions.contains(continueFrom.decision())) {
+        if (continueFrom != null && !continueFrom.decision().isIn(decisions)) {
             pending.add(continueFrom.decision());
         }
         return pending;

@@ -190,7 +190,7 @@ public final class Reconciler {
     private boolean wasForced(ClusterGoal configured) {
         ClusterGoal.ContinueFrom setting = configured.continueFrom();
         return setting != null
-                && settings.decisions().contains(setting.values())
+                && setting.values().isIn(settings.decisions())
                 && !configured.hasPendingSetting(settings.decisions());
     }
 
@@ -278,7 +278,7 @@ public final class Reconciler {
         ManagedStatus rival = histories.findRival(peers);
         ClusterGoal.ContinueFrom setting = goal.continueFrom();
         // They had a leader when the setting came, so its reason never held.
-        if (rival != null && setting != null && rival.getDecisionsList().contains(setting.decision())) {
+        if (rival != null && setting != null && setting.decision().isRecordedBy(rival)) {
             dir.markers().wal().exclude(Exclusion.DIVERGED, member.status().memberId());
             restart.accept("continue-from " + setting.id() + " was a mistake: " + rival.getName()
                     + " leads a quorum that was never lost");
@@ -294,7 +294,7 @@ public final class Reconciler {
 
     private ClusterGoal.@Nullable ContinueFrom pendingContinueFrom() {
         ClusterGoal.ContinueFrom setting = goal.continueFrom();
-        return setting == null || settings.decisions().contains(setting.decision()) ? null : setting;
+        return setting == null || setting.decision().isIn(settings.decisions()) ? null : setting;
     }
 
     /** Left pending, the setting would act at the next passing outage. */

@@ -57,11 +57,14 @@ public final class RestorePreparation {
     /** The ID is not enough: a corrected setting reaches the members at different times. */
     public static boolean isPreparedFor(ClusterGoal.Restore restore, ManagedStatus peer) {
         return peer.getRestoreId().equals(restore.id())
-                && (peer.getRestoreValues().isEmpty() || peer.getRestoreValues().equals(restore.values()));
+                && (peer.getRestoreValues().isEmpty()
+                        || peer.getRestoreValues().equals(restore.values().marker()));
     }
 
     private static ManagedStatus.Builder announcement(ClusterGoal.Restore restore) {
-        return ManagedStatus.newBuilder().setRestoreId(restore.id()).setRestoreValues(restore.values());
+        return ManagedStatus.newBuilder()
+                .setRestoreId(restore.id())
+                .setRestoreValues(restore.values().marker());
     }
 
     public boolean isPrepared() {
@@ -74,7 +77,8 @@ public final class RestorePreparation {
         if (Objects.equals(present, setting) && isFounder == founds) {
             return;
         }
-        if (present != null && dir.markers().switches().contains(present.values())) {
+        if (present != null
+                && dir.markers().switches().contains(present.values().marker())) {
             announced = announcement(present).build();
         } else {
             cancel();
@@ -157,6 +161,6 @@ public final class RestorePreparation {
 
     /** Records that the member stops for the restore, so that its next start does not serve the old data. */
     void beginSwitch() throws IOException {
-        dir.markers().addSwitch(Objects.requireNonNull(setting).values());
+        dir.markers().addSwitch(Objects.requireNonNull(setting).values().marker());
     }
 }

@@ -126,7 +126,7 @@ final class RivalHistories {
                 && !Survey.lists(peer, member.status().memberId())
                 && !member.isForcedOut(peer.getMemberId())
                 && peer.getDecisionsList().stream()
-                        .anyMatch(each -> ClusterGoal.ContinueFrom.wasCarriedOut(each) && !ownDecisions.contains(each));
+                        .anyMatch(each -> new Decision(each).hasForcedCluster() && !ownDecisions.contains(each));
     }
 
     /** Whether the peer's cluster has taken the place of so many of this member's voters that the rest are no quorum. */

@@ -58,7 +58,7 @@ public final class SettingsWatch {
     /** Makes sure that the setting never acts with these values. */
     public static void reject(DataDir dir, ClusterGoal.Restore setting, String reason) throws IOException {
         LOG.error("restore {} is rejected, and the member keeps its data: {}", setting.id(), reason);
-        dir.markers().addDecision(setting.rejection());
+        dir.markers().addDecision(setting.rejection().marker());
     }
 
     /** Any thread. */
@@ -66,8 +66,8 @@ public final class SettingsWatch {
         return decisions;
     }
 
-    void record(String decision) throws IOException {
-        dir.markers().addDecision(decision);
+    void record(Decision decision) throws IOException {
+        dir.markers().addDecision(decision.marker());
         decisions = dir.markers().decisions();
     }
 
@@ -108,7 +108,7 @@ public final class SettingsWatch {
         }
         if (restore == null || !restore.isPending(decisions)) {
             preparation.follow(null, goal);
-            if (restore != null && !decisions.contains(restore.decision()) && !rejectionRecorded && isDue) {
+            if (restore != null && !restore.decision().isIn(decisions) && !rejectionRecorded && isDue) {
                 recordRejection(restore);
             }
             report(ignored(goal));
@@ -138,12 +138,11 @@ public final class SettingsWatch {
     private @Nullable Waiting ignored(ClusterGoal goal) {
         ClusterGoal.Restore restore = goal.restore();
         ClusterGoal.ContinueFrom continueFrom = goal.continueFrom();
-        if (restore != null && !decisions.contains(restore.decision())) {
+        if (restore != null && !restore.decision().isIn(decisions)) {
             return spent("restore " + restore.id() + " was rejected");
-        } else if (restore != null && ClusterGoal.hasChanged(restore.decision(), restore.values(), decisions)) {
+        } else if (restore != null && restore.decision().hadOtherValues(restore.values(), decisions)) {
             return spent("restore " + restore.id() + " was carried out with other values");
-        } else if (continueFrom != null
-                && ClusterGoal.hasChanged(continueFrom.decision(), continueFrom.values(), decisions)) {
+        } else if (continueFrom != null && continueFrom.decision().hadOtherValues(continueFrom.values(), decisions)) {
             return spent("continue-from " + continueFrom.id() + " was carried out with another member");
         }
         return null;
@@ -181,15 +180,13 @@ public final class SettingsWatch {
             return false;
         }
         lastSurvey = peers;
-        List<ManagedStatus> informed =
-                peers.where(peer -> peer.getDecisionsList().contains(restore.decision()));
+        List<ManagedStatus> informed = peers.where(peer -> restore.decision().isRecordedBy(peer));
         if (informed.stream().anyMatch(peer -> peer.getClusterId() == own.getClusterId())) {
             record(restore.decision());
             return false;
         } else if (!informed.isEmpty()) {
             return true;
-        } else if (!peers.where(peer -> peer.getDecisionsList().contains(restore.rejection()))
-                .isEmpty()) {
+        } else if (!peers.where(peer -> restore.rejection().isRecordedBy(peer)).isEmpty()) {
             record(restore.rejection());
             return false;
         } else if (!own.getLeader() && isAwaited(restore, goal, peers)) {

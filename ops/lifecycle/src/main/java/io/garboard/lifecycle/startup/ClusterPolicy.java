@@ -41,7 +41,7 @@ record ClusterPolicy(
                 && mayRun
                 && (hasVoters || goal.hasPendingRestore(own.getDecisionsList()))) {
             // The members are not recorded yet. It reads them from its data when it runs.
-            return new Start(false);
+            return new Start();
         }
         if (restore != null && restore.isPending(own.getDecisionsList())) {
             return restore(restore);
@@ -50,20 +50,20 @@ record ClusterPolicy(
             return withoutData();
         }
         ClusterGoal.ContinueFrom continueFrom = goal.continueFrom();
-        if (continueFrom != null && !own.getDecisionsList().contains(continueFrom.decision())) {
+        if (continueFrom != null && !continueFrom.decision().isRecordedBy(own)) {
             return continueFrom(continueFrom);
         }
-        return new Start(false);
+        return new Start();
     }
 
     private Step withoutData() {
         if (Survey.ownUrls(own).isEmpty()) {
-            return hold(unwanted());
+            return Wait.hold(unwanted());
         }
         List<ManagedStatus> leaders = peers().where(ManagedStatus::getLeader);
         // A forced cluster has the id of the one that it left.
         if (leaders.stream().anyMatch(one -> leaders.stream().anyMatch(other -> !Survey.isSameCluster(one, other)))) {
-            return hold(Waiting.severalClusters(names(leaders).toString()));
+            return Wait.hold(Waiting.severalClusters(names(leaders).toString()));
         }
         List<ManagedStatus> inviters = peers().where(peer -> Survey.lists(peer, outside.candidateId()));
         if (!inviters.isEmpty()) {
@@ -74,7 +74,7 @@ record ClusterPolicy(
             return external;
         }
         Waiting obstacle = leaders.isEmpty() ? obstacleToFounding() : joining(leaders.get(0));
-        return obstacle == null ? foundOrRestore() : new Wait(obstacle, true);
+        return obstacle == null ? foundOrRestore() : Wait.toJoin(obstacle);
     }
 
     private Waiting joining(ManagedStatus leader) {
@@ -114,8 +114,8 @@ record ClusterPolicy(
         ClusterGoal.ContinueFrom setting = goal.continueFrom();
         if (setting != null
                 && setting.isDisposable()
-                && !own.getDecisionsList().contains(setting.decision())
-                && damaged.stream().noneMatch(peer -> peer.getDecisionsList().contains(setting.decision()))) {
+                && !setting.decision().isRecordedBy(own)
+                && damaged.stream().noneMatch(peer -> setting.decision().isRecordedBy(peer))) {
             return obstacleToFounder();
         }
         if (own.getState() != State.EMPTY || !damaged.isEmpty()) {
@@ -154,32 +154,25 @@ record ClusterPolicy(
         Backups.Listing listing = outside.backups().get();
         Waiting elsewhere = listing.histories() == Backups.Histories.UNKNOWN ? null : backupsElsewhere(listing);
         if (elsewhere != null) {
-            return new Wait(elsewhere, true);
+            return Wait.toJoin(elsewhere);
         }
         return switch (listing.histories()) {
             case NONE ->
                 goal.mayFound()
                         ? new Found()
-                        : new Wait(
-                                new Waiting(Reason.CONFIGURATION, "there is no data and no backup")
-                                        .then(Action.ALLOW_BOOTSTRAP),
-                                true);
+                        : Wait.toJoin(new Waiting(Reason.CONFIGURATION, "there is no data and no backup")
+                                .then(Action.ALLOW_BOOTSTRAP));
             case ONE -> new Restore(null);
             case IN_USE ->
-                new Wait(
-                        new Waiting(
-                                        Reason.BACKUP_STORE,
-                                        "the backup store was written a moment ago (" + listing.detail() + ")")
-                                .then(Action.OWN_STORE),
-                        true);
+                Wait.toJoin(new Waiting(
+                                Reason.BACKUP_STORE,
+                                "the backup store was written a moment ago (" + listing.detail() + ")")
+                        .then(Action.OWN_STORE));
             case SEVERAL ->
-                new Wait(
-                        new Waiting(
-                                        Reason.SEVERAL_HISTORIES,
-                                        "the backup store has several lineages: " + listing.detail())
-                                .then(Action.CHOOSE_TIMELINE),
-                        true);
-            case UNKNOWN -> new Wait(unreadable(listing), true);
+                Wait.toJoin(new Waiting(
+                                Reason.SEVERAL_HISTORIES, "the backup store has several lineages: " + listing.detail())
+                        .then(Action.CHOOSE_TIMELINE));
+            case UNKNOWN -> Wait.toJoin(unreadable(listing));
         };
     }
 
@@ -214,10 +207,9 @@ record ClusterPolicy(
 
     /** This member's data is from before the setting, or it has none. */
     private Step restore(ClusterGoal.Restore setting) {
-        List<ManagedStatus> informed =
-                peers().where(peer -> peer.getDecisionsList().contains(setting.decision()));
+        List<ManagedStatus> informed = peers().where(peer -> setting.decision().isRecordedBy(peer));
         List<ManagedStatus> rejecting =
-                peers().where(peer -> peer.getDecisionsList().contains(setting.rejection()));
+                peers().where(peer -> setting.rejection().isRecordedBy(peer));
         if (informed.isEmpty() && !rejecting.isEmpty()) {
             return own.getState() == State.STOPPED
                     ? new Reject(setting, names(rejecting) + " rejected it")
@@ -231,33 +223,42 @@ record ClusterPolicy(
                     && goal.pending(own.getDecisionsList()).equals(List.of(setting.decision()))
                     && !outside.prepared();
             if (listing.histories() == Backups.Histories.UNKNOWN) {
-                return mayServe ? new Start(false) : hold(unreadable(listing));
+                return mayServe ? new Start() : Wait.hold(unreadable(listing));
             }
             if (!listing.restoreIds().contains(setting.id())) {
-                if (!listing.impossible().isEmpty()) {
-                    return own.getState() == State.STOPPED
-                            ? new Reject(setting, listing.impossible())
-                            : hold(new Waiting(
-                                            Reason.RESTORE,
-                                            "restore " + setting.id() + " is impossible: " + listing.impossible())
-                                    .then(Action.CORRECT_SETTING));
-                }
-                if (!goal.listsAll()) {
-                    return hold(new Waiting(
-                                    Reason.RESTORE,
-                                    "restore " + setting.id() + " waits: this member does not know the others")
-                            .then(Action.SETTING_NEEDS_MEMBERS));
-                }
-                if (!outside.prepared()) {
-                    return prepare(mayServe);
-                }
-                Waiting obstacle = obstacleToRestore(setting);
-                if (obstacle == null && setting.isOfNewest()) {
-                    obstacle = backupsElsewhere(listing);
-                }
-                return obstacle == null ? new Restore(setting) : hold(obstacle);
+                return beginRestore(setting, listing, mayServe);
             }
         }
+        return followRestore(setting, informed);
+    }
+
+    /** No member has carried the setting out. */
+    private Step beginRestore(ClusterGoal.Restore setting, Backups.Listing listing, boolean mayServe) {
+        if (!listing.impossible().isEmpty()) {
+            return own.getState() == State.STOPPED
+                    ? new Reject(setting, listing.impossible())
+                    : Wait.hold(new Waiting(
+                                    Reason.RESTORE,
+                                    "restore " + setting.id() + " is impossible: " + listing.impossible())
+                            .then(Action.CORRECT_SETTING));
+        }
+        if (!goal.listsAll()) {
+            return Wait.hold(new Waiting(
+                            Reason.RESTORE, "restore " + setting.id() + " waits: this member does not know the others")
+                    .then(Action.SETTING_NEEDS_MEMBERS));
+        }
+        if (!outside.prepared()) {
+            return prepare(mayServe);
+        }
+        Waiting obstacle = obstacleToRestore(setting);
+        if (obstacle == null && setting.isOfNewest()) {
+            obstacle = backupsElsewhere(listing);
+        }
+        return obstacle == null ? new Restore(setting) : Wait.hold(obstacle);
+    }
+
+    /** The setting was carried out without this member. */
+    private Step followRestore(ClusterGoal.Restore setting, List<ManagedStatus> informed) {
         if (own.getState() != State.STOPPED) {
             return withoutData();
         }
@@ -266,7 +267,7 @@ record ClusterPolicy(
         }
         return informed.stream().anyMatch(ManagedStatus::getLeader)
                 ? new Obsolete()
-                : hold(new Waiting(
+                : Wait.hold(new Waiting(
                                 Reason.RESTORE,
                                 "restore " + setting.id()
                                         + " was carried out, but not on this member's data, and the restored"
@@ -279,12 +280,12 @@ record ClusterPolicy(
         Waiting obstacle = outside.obstacle();
         if (mayServe
                 && (obstacle != null || hasVoters || !goal.except(own.getName()).isEmpty())) {
-            return new Start(false);
+            return new Start();
         }
         if (own.getState() != State.STOPPED && Survey.ownUrls(own).isEmpty()) {
-            return hold(unwanted());
+            return Wait.hold(unwanted());
         }
-        return obstacle != null ? hold(obstacle) : new Step.PrepareRestore();
+        return obstacle != null ? Wait.hold(obstacle) : new Step.PrepareRestore();
     }
 
     private @Nullable Waiting obstacleToRestore(ClusterGoal.Restore setting) {
@@ -315,36 +316,40 @@ record ClusterPolicy(
             return new NoteDecision(setting.decision());
         }
         // The quorum may not be lost at all, so it is tried first.
-        boolean mayElect = mayRun && !own.getDecisionsList().contains(setting.leaderless());
+        boolean mayElect = mayRun && !setting.leaderless().isRecordedBy(own);
         for (ManagedStatus peer : cluster) {
-            if (peer.getLeader() && !peer.getDecisionsList().contains(setting.decision())) {
+            if (peer.getLeader() && !setting.decision().isRecordedBy(peer)) {
                 return new NoteDecision(setting.decision());
             } else if (peer.getLeader()) {
                 // Members that still run the old cluster may have had a leader until this restart.
                 long running = cluster.stream()
                         .filter(other -> Survey.lists(other, own.getMemberId()))
                         .count();
-                return mayElect && running > 0 && running + 1 >= goal.majority() ? new Start(false) : new Obsolete();
+                return mayElect && running > 0 && running + 1 >= goal.majority() ? new Start() : new Obsolete();
             }
         }
         if (mayElect && peers().reachesMajority(own.getClusterId(), goal.majority())) {
-            return new Start(false);
+            return new Start();
         }
+        return forceOrWait(setting, cluster);
+    }
+
+    /** No leader can be elected. */
+    private Step forceOrWait(ClusterGoal.ContinueFrom setting, List<ManagedStatus> cluster) {
         List<ManagedStatus> rivals =
                 peers().where(peer -> peer.getLeader() && peer.getClusterId() != own.getClusterId());
         Waiting split = rivals.isEmpty() ? null : Waiting.severalClusters("this member and " + names(rivals));
         String source = source(setting);
         if (source.equals(own.getName())) {
             // The others found the setting unnecessary when they had a quorum.
-            boolean spent =
-                    cluster.stream().anyMatch(peer -> peer.getDecisionsList().contains(setting.decision()));
+            boolean spent = cluster.stream().anyMatch(peer -> setting.decision().isRecordedBy(peer));
             if (spent) {
                 return new NoteDecision(setting.decision());
             }
             // Members that run may be about to elect a leader, and would then serve beside this one.
             return outside.quiet() && cluster.stream().noneMatch(peer -> peer.getState() == State.RUNNING)
-                    ? new Start(true)
-                    : hold(
+                    ? new Step.ForceNewCluster()
+                    : Wait.hold(
                             split != null
                                     ? split
                                     : new Waiting(
@@ -352,7 +357,7 @@ record ClusterPolicy(
                                                     "the cluster continues from this member once no other runs")
                                             .then(Action.RESTART_WITH_SETTING));
         }
-        return hold(
+        return Wait.hold(
                 split != null
                         ? split
                         : new Waiting(
@@ -389,9 +394,5 @@ record ClusterPolicy(
                         Reason.BACKUP_STORE,
                         "the backup store may hold this cluster's data, but cannot be read: " + listing.detail())
                 .then(Action.FIX_STORE);
-    }
-
-    private static Wait hold(Waiting waiting) {
-        return new Wait(waiting, false);
     }
 }

@@ -47,28 +47,23 @@ record ExternalPolicy(ManagedStatus own, String finding, ClusterGoal goal, Peers
     private Step join(ManagedStatus leader) {
         ManagedMember seat = seatIn(leader);
         if (seat != null && seat.getLearner() && !ClusterGoal.External.isReplacement(seat.getId())) {
-            return hold(new Waiting(Reason.UNUSABLE_DATA, "this learner has lost its data")
+            return Step.Wait.hold(new Waiting(Reason.UNUSABLE_DATA, "this learner has lost its data")
                     .then(Action.REPLACE_MEMBER, Long.toHexString(seat.getId())));
         } else if (seat == null && !outside.wasMember()) {
-            return hold(
+            return Step.Wait.hold(
                     new Waiting(Reason.UNWANTED, "the cluster has no member at this peer URL").then(Action.ADD_MEMBER));
         }
-        return new Step.Wait(ClusterPolicy.notAdded(leader), true);
+        return Step.Wait.toJoin(ClusterPolicy.notAdded(leader));
     }
 
     private Step withoutLeader() {
         Survey peers = outside.survey();
         List<ManagedStatus> survivors = peers.where(Survey::hasUsableData);
         if (!survivors.isEmpty()) {
-            return new Step.Wait(
-                    Waiting.noQuorum(
-                            Survey.names(survivors) + " have data, and none is a self-managed leader",
-                            own,
-                            goal,
-                            peers),
-                    false);
+            return Step.Wait.hold(Waiting.noQuorum(
+                    Survey.names(survivors) + " have data, and none is a self-managed leader", own, goal, peers));
         } else if (own.getState() != ManagedStatus.State.EMPTY) {
-            return hold(new Waiting(
+            return Step.Wait.hold(new Waiting(
                             Reason.UNUSABLE_DATA,
                             "this member cannot use its data (" + finding + "), and reaches no member that has any "
                                     + peers.errors())
@@ -78,24 +73,21 @@ record ExternalPolicy(ManagedStatus own, String finding, ClusterGoal goal, Peers
                 || goal.continueFrom() != null
                 || !peers.answers().isEmpty()
                 || !Objects.requireNonNull(goal.external()).peers().isEmpty()) {
-            return hold(new Waiting(
+            return Step.Wait.hold(new Waiting(
                             Reason.NO_ANSWER,
                             "this member belongs to a cluster, and no member with data answers " + peers.errors())
                     .unseen(peers, Action.LIST_ALL, ""));
         } else if (!outside.quiet()) {
-            return hold(new Waiting(Reason.FORMING, "listening for running members"));
+            return Step.Wait.hold(new Waiting(Reason.FORMING, "listening for running members"));
         }
         Backups.Listing backups = outside.backups().get();
         return switch (backups.histories()) {
             case NONE -> new Step.Found();
-            case UNKNOWN -> new Step.Wait(ClusterPolicy.unreadable(backups), false);
+            case UNKNOWN -> Step.Wait.hold(ClusterPolicy.unreadable(backups));
             case ONE, SEVERAL, IN_USE ->
-                hold(new Waiting(Reason.NO_ANSWER, "the backup store has a cluster's files, and no member calls")
-                        .unseen(peers, Action.LIST_ALL, ""));
+                Step.Wait.hold(
+                        new Waiting(Reason.NO_ANSWER, "the backup store has a cluster's files, and no member calls")
+                                .unseen(peers, Action.LIST_ALL, ""));
         };
-    }
-
-    private static Step hold(Waiting waiting) {
-        return new Step.Wait(waiting, false);
     }
 }

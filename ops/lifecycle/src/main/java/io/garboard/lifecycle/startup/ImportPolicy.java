@@ -61,7 +61,7 @@ public record ImportPolicy(ManagedStatus own, Survey peers) {
             }
         }
         if (importer == null || !missing.isEmpty()) {
-            return hold(new Waiting(
+            return Step.Wait.hold(new Waiting(
                             Reason.NO_ANSWER,
                             "etcd's data is imported when every voter runs Garboard, and waits for "
                                     + String.join(", ", missing))
@@ -69,7 +69,7 @@ public record ImportPolicy(ManagedStatus own, Survey peers) {
         }
         return importer.getId() == own.getMemberId()
                 ? new Step.Import()
-                : hold(new Waiting(
+                : Step.Wait.hold(new Waiting(
                         Reason.FORMING,
                         name(importer) + " has the most of etcd's log, and imports it. See its log if this lasts"));
     }
@@ -78,7 +78,7 @@ public record ImportPolicy(ManagedStatus own, Survey peers) {
         String id = Long.toHexString(own.getMemberId());
 
         if (PROGRESS.compare(own, inviter) > 0) {
-            return hold(new Waiting(
+            return Step.Wait.hold(new Waiting(
                             Reason.SEVERAL_CLUSTERS,
                             "etcd went on here after " + name(member)
                                     + " had imported it, so that import may lack writes")
@@ -90,7 +90,7 @@ public record ImportPolicy(ManagedStatus own, Survey peers) {
                 .findFirst()
                 .orElse(null);
         if (seat == null) {
-            return hold(new Waiting(
+            return Step.Wait.hold(new Waiting(
                             Reason.UNWANTED,
                             name(member)
                                     + " runs the imported cluster, which does not list this member. Its data directory must be empty to join")
@@ -98,7 +98,7 @@ public record ImportPolicy(ManagedStatus own, Survey peers) {
         }
         return seat.getUnstarted()
                 ? new Step.Join(inviter, own.getMemberId())
-                : hold(new Waiting(
+                : Step.Wait.hold(new Waiting(
                                 Reason.UNUSABLE_DATA,
                                 "this member has run in the imported cluster, and has etcd's old files again")
                         .then(Action.PUT_BACK)
@@ -136,9 +136,5 @@ public record ImportPolicy(ManagedStatus own, Survey peers) {
 
     private static String name(ManagedMember member) {
         return member.getName().isEmpty() ? String.join(",", member.getPeerUrlsList()) : member.getName();
-    }
-
-    private static Step hold(Waiting waiting) {
-        return new Step.Wait(waiting, false);
     }
 }

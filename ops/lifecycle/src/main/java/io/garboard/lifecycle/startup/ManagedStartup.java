@@ -13,6 +13,7 @@ import io.garboard.core.peer.wire.StoredBackups;
 import io.garboard.core.wal.WalIdentity;
 import io.garboard.lifecycle.selfmanaged.Backups;
 import io.garboard.lifecycle.selfmanaged.ClusterGoal;
+import io.garboard.lifecycle.selfmanaged.Decision;
 import io.garboard.lifecycle.selfmanaged.KnownMembers;
 import io.garboard.lifecycle.selfmanaged.Reconciler;
 import io.garboard.lifecycle.selfmanaged.RestorePreparation;
@@ -207,10 +208,10 @@ public final class ManagedStartup implements Waiter<Startup.Plan> {
                     await(own, wait.waiting(), wait.joinable());
                 }
                 return null;
-            } else if (step instanceof Step.Start start) {
+            } else if (step instanceof Step.Run start) {
                 ClusterGoal.ContinueFrom setting = goal.continueFrom();
-                if (start.forceNewCluster() && setting != null) {
-                    decisions.addAll(List.of(setting.decision(), setting.values()));
+                if (start instanceof Step.ForceNewCluster && setting != null) {
+                    Stream.of(setting.decision(), setting.values()).forEach(each -> decisions.add(each.marker()));
                 }
                 return startup.plan(start, policy);
             } else if (step instanceof Step.Join join) {
@@ -234,7 +235,7 @@ public final class ManagedStartup implements Waiter<Startup.Plan> {
                         startup.rules().forFirstStart(List.of(founder(own)), List.of()),
                         founding());
             } else if (step instanceof Step.NoteDecision note) {
-                dir.markers().addDecision(note.decision());
+                dir.markers().addDecision(note.decision().marker());
             } else if (step instanceof Step.Reject reject) {
                 SettingsWatch.reject(dir, reject.setting(), reject.reason());
             } else if (step instanceof Step.Obsolete) {
@@ -319,9 +320,8 @@ public final class ManagedStartup implements Waiter<Startup.Plan> {
         ClusterGoal.Restore restore = goal.restore();
         // Otherwise it would count as carried out.
         if (restore != null
-                && !survey.where(peer -> peer.getDecisionsList().contains(restore.rejection()))
-                        .isEmpty()) {
-            decisions.add(restore.rejection());
+                && !survey.where(peer -> restore.rejection().isRecordedBy(peer)).isEmpty()) {
+            decisions.add(restore.rejection().marker());
         }
         setAside(policy);
         if (join.memberId() != candidateId) {
@@ -347,9 +347,9 @@ public final class ManagedStartup implements Waiter<Startup.Plan> {
             // A rollback of the configuration can bring an earlier setting back.
             backups.list(goal.restore()).restoreIds().stream()
                     .filter(id -> !id.isEmpty())
-                    .forEach(id -> decisions.add(ClusterGoal.Restore.decision(id)));
+                    .forEach(id -> decisions.add(Decision.restore(id).marker()));
             if (setting != null) {
-                decisions.add(setting.values());
+                decisions.add(setting.values().marker());
             }
             try {
                 backups.restore(setting, policy.backend(true), founding(), founder(own), () -> {
@@ -371,7 +371,7 @@ public final class ManagedStartup implements Waiter<Startup.Plan> {
     /** New data has every present setting behind it. */
     private void setAside(StartPolicy policy) throws IOException {
         decisions.addAll(policy.state().decisions());
-        decisions.addAll(goal.pending(decisions));
+        goal.pending(decisions).forEach(pending -> decisions.add(pending.marker()));
         new Swap(dir).setAside();
         startup.setFinding(null);
     }

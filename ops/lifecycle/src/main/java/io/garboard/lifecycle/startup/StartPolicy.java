@@ -33,13 +33,15 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
         if (step != null) {
             return step;
         } else if (goal == null) {
-            return unusable() != null ? refuseUnusable() : start(flags.forceNewCluster());
+            return unusable() != null
+                    ? refuseUnusable()
+                    : start(flags.forceNewCluster() ? new Step.ForceNewCluster() : new Step.Start());
         }
         ManagedStatus own = status(goal);
         boolean stopped = own.getState() == ManagedStatus.State.STOPPED;
         boolean claimed = stopped && state.exclusion() == Exclusion.CLAIMED;
         if (stopped && !claimed && !goal.hasPendingSetting(state.decisions())) {
-            return start(false);
+            return start(new Step.Start());
         } else if (peers == null) {
             return new Step.AskPeers();
         } else if (claimed && !goal.hasPendingRestore(state.decisions())) {
@@ -47,17 +49,17 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
         }
         boolean mayRun = state.exclusion() == null && !isCorrupt() && !found(Finding.Kind.INCOMPLETE_ENGINE);
         step = new ClusterPolicy(own, String.valueOf(unusable()), mayRun, state.replaceable(), goal, peers).decide();
-        return step instanceof Step.Start start ? start(start.forceNewCluster()) : step;
+        return step instanceof Step.Run run ? start(run) : step;
     }
 
     /** Another cluster has claimed this member. {@code continue-from} names a member of the one to keep. */
     private Step chooseCluster(ClusterGoal goal, Survey peers) {
         ClusterGoal.ContinueFrom setting = goal.continueFrom();
-        String chosen = setting == null || state.decisions().contains(setting.decision()) ? "" : setting.member();
+        String chosen = setting == null || setting.decision().isIn(state.decisions()) ? "" : setting.member();
         List<ManagedStatus> leaders = peers.where(ManagedStatus::getLeader);
         if (chosen.equals(flags.name())) {
             // It is its cluster's only member, so no caller can be one that it leaves behind.
-            return start(true);
+            return start(new Step.ForceNewCluster());
         } else if (!chosen.isEmpty()
                 && leaders.stream()
                         .flatMap(leader -> leader.getMembersList().stream())
@@ -130,7 +132,8 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
     }
 
     /** The cluster allows a start on this data: repairs it first. */
-    private Step start(boolean force) {
+    private Step start(Step.Run run) {
+        boolean force = run instanceof Step.ForceNewCluster;
         Exclusion exclusion = state.exclusion();
         if (exclusion != null && !force && flags.goal() == null) {
             return new Step.Refuse(exclusionText(exclusion), true);
@@ -162,7 +165,7 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
                                     : "; or add --drop-damaged-rows to continue with the corrupt backend in "
                                             + copy.dir().root())));
         }
-        return new Step.Start(force);
+        return run;
     }
 
     /** Why the member cannot run on its data, with or without a repair; null if nothing says so. */
@@ -250,7 +253,7 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
 
     /** A self-managed member stays up, so that it can tell the others and its probes. */
     private Step stop(Waiting waiting) {
-        return flags.goal() == null ? refuse(waiting.text()) : new Step.Wait(waiting, false);
+        return flags.goal() == null ? refuse(waiting.text()) : Step.Wait.hold(waiting);
     }
 
     private static Step refuse(String reason) {

@@ -95,7 +95,7 @@ public final class Startup {
         while (true) {
             StartPolicy policy = policy();
             Step step = policy.decide(null);
-            if (step instanceof Step.Start start) {
+            if (step instanceof Step.Run start) {
                 swap.cancelRestore();
                 return plan(start, policy);
             }
@@ -122,9 +122,9 @@ public final class Startup {
         return new StartPolicy(DirState.inspect(dir), finding, flags);
     }
 
-    Plan plan(Step.Start start, StartPolicy policy) {
+    Plan plan(Step.Run start, StartPolicy policy) {
         WalIdentity identity = policy.state().identity();
-        forced = start.forceNewCluster() && identity != null;
+        forced = start instanceof Step.ForceNewCluster && identity != null;
 
         return new Plan(policy.backend(false), forced ? rules.forcedNew() : rules, identity);
     }

@@ -4,6 +4,7 @@ import io.garboard.core.datadir.KeptCopy;
 import io.garboard.core.datadir.Swap;
 import io.garboard.core.peer.wire.ManagedStatus;
 import io.garboard.lifecycle.selfmanaged.ClusterGoal;
+import io.garboard.lifecycle.selfmanaged.Decision;
 import io.garboard.lifecycle.selfmanaged.Waiting;
 import org.jspecify.annotations.Nullable;
 
@@ -27,8 +28,14 @@ public sealed interface Step {
     /** Finds the corrupt rows, and drops them if {@code drop}. */
     record Salvage(boolean drop) implements Step {}
 
+    /** The member runs on the data that it has. */
+    sealed interface Run extends Step {}
+
     /** Starts on its data. Without any, a member that is not self-managed founds or joins as its flags say. */
-    record Start(boolean forceNewCluster) implements Step {}
+    record Start() implements Run {}
+
+    /** Starts on its data as the only member of its cluster. */
+    record ForceNewCluster() implements Run {}
 
     /** The decision depends on the other members. */
     record AskPeers() implements Step {}
@@ -44,7 +51,7 @@ public sealed interface Step {
     record Join(ManagedStatus inviter, long memberId) implements Step {}
 
     /** Records that a setting needs nothing more from this member. */
-    record NoteDecision(String decision) implements Step {}
+    record NoteDecision(Decision decision) implements Step {}
 
     /** Records that a restore setting cannot be carried out, so that it does not act later. */
     record Reject(ClusterGoal.Restore setting, String reason) implements Step {}
@@ -53,7 +60,16 @@ public sealed interface Step {
     record Obsolete() implements Step {}
 
     /** Asks again later. A leader adds the member only while {@code joinable}. */
-    record Wait(Waiting waiting, boolean joinable) implements Step {}
+    record Wait(Waiting waiting, boolean joinable) implements Step {
+
+        static Wait hold(Waiting waiting) {
+            return new Wait(waiting, false);
+        }
+
+        static Wait toJoin(Waiting waiting) {
+            return new Wait(waiting, true);
+        }
+    }
 
     /** Exits. {@code excluded} if the member must never take part again under its id. */
     record Refuse(String reason, boolean excluded) implements Step {}

@@ -70,10 +70,10 @@ class ClusterPolicyTest {
 
     @ParameterizedTest
     @CsvSource({
-        "SILENT, true, false, Start forced",
+        "SILENT, true, false, ForceNewCluster",
         "STOPPED, true, false, Start",
         "RUNNING, true, false, Start",
-        "STOPPED, true, true, Start forced",
+        "STOPPED, true, true, ForceNewCluster",
         "RUNNING, true, true, CONTINUE_FROM",
         "LEADER, true, true, NoteDecision",
         "SILENT, false, false, CONTINUE_FROM"
@@ -85,7 +85,7 @@ class ClusterPolicyTest {
         ClusterGoal.ContinueFrom setting = new ClusterGoal.ContinueFrom("a", "m1");
         ClusterGoal goal = new ClusterGoal(WANTED, true, true, null, setting);
         ManagedStatus own = status(0, "STOPPED").toBuilder()
-                .addAllDecisions(leaderless ? List.of(setting.leaderless()) : List.of())
+                .addAllDecisions(leaderless ? List.of(setting.leaderless().marker()) : List.of())
                 .build();
 
         assertThat(decide(own, goal, answers, quiet, Backups.Histories.NONE)).isEqualTo(expected);
@@ -104,10 +104,10 @@ class ClusterPolicyTest {
                 WANTED.get(1).getPeerUrlsList(), status(1, other),
                 WANTED.get(2).getPeerUrlsList(),
                         status(2, "FORCED").toBuilder()
-                                .addDecisions(setting.decision())
+                                .addDecisions(setting.decision().marker())
                                 .build());
         ManagedStatus own = status(0, "STOPPED").toBuilder()
-                .addAllDecisions(leaderless ? List.of(setting.leaderless()) : List.of())
+                .addAllDecisions(leaderless ? List.of(setting.leaderless().marker()) : List.of())
                 .build();
         ClusterGoal goal = new ClusterGoal(WANTED, true, true, null, setting);
 
@@ -127,10 +127,10 @@ class ClusterPolicyTest {
 
     @ParameterizedTest
     @CsvSource(textBlock = """
-            2, EMPTY,    EMPTY,    STOPPED,  true,  false, Start forced
+            2, EMPTY,    EMPTY,    STOPPED,  true,  false, ForceNewCluster
             2, EMPTY,    EMPTY,    STOPPED,  false, false, CONTINUE_FROM
             2, EMPTY,    SILENT,   STOPPED,  true,  false, CONTINUE_FROM
-            1, UNUSABLE, STOPPED,  SILENT,   true,  false, Start forced
+            1, UNUSABLE, STOPPED,  SILENT,   true,  false, ForceNewCluster
             1, SILENT,   STOPPED,  EMPTY,    true,  false, CONTINUE_FROM
             0, EMPTY,    EMPTY,    STOPPED,  true,  false, NO_QUORUM
             0, UNUSABLE, EMPTY,    UNUSABLE, true,  false, Found
@@ -148,7 +148,8 @@ class ClusterPolicyTest {
                 answers.put(
                         WANTED.get(i).getPeerUrlsList(),
                         status(i, kinds.get(i)).toBuilder()
-                                .addAllDecisions(used ? List.of(setting.decision()) : List.of())
+                                .addAllDecisions(
+                                        used ? List.of(setting.decision().marker()) : List.of())
                                 .build());
             }
         }
@@ -164,7 +165,7 @@ class ClusterPolicyTest {
     void anImpossibleRestoreKeepsNoMemberWithDataFromStarting(String state, boolean rejected, String expected) {
         ClusterGoal.Restore setting = new ClusterGoal.Restore("a", null, 7, "");
         ManagedStatus own = status(0, state).toBuilder()
-                .addAllDecisions(rejected ? List.of(setting.rejection()) : List.of())
+                .addAllDecisions(rejected ? List.of(setting.rejection().marker()) : List.of())
                 .build();
 
         assertThat(decide(
@@ -223,7 +224,7 @@ class ClusterPolicyTest {
         Step step = new ClusterPolicy(own, "", true, false, goal, peers).decide();
         return step instanceof Step.Wait wait
                 ? wait.waiting().reason().name()
-                : step.getClass().getSimpleName() + (step.equals(new Step.Start(true)) ? " forced" : "");
+                : step.getClass().getSimpleName();
     }
 
     private static ManagedStatus status(int number, String kind) {

@@ -36,14 +36,14 @@ class StartPolicyTest {
             LOCK                                                      | managed      | AskPeers
             LOCK storage/x WAL                                        |              | Start
             LOCK storage/x WAL                                        | managed      | Start
-            LOCK storage/x WAL                                        | force        | Start forced
+            LOCK storage/x WAL                                        | force        | ForceNewCluster
             LOCK storage/x                                            | managed      | AskPeers
             LOCK storage/x WAL wal/obsolete                           | managed      | AskPeers
             LOCK storage/x WAL wal/lost-data-2                        |              | Refuse excluded
             LOCK storage/x WAL wal/lost-data-2                        | force        | Refuse excluded
             LOCK storage/x WAL wal/diverged-2                         |              | Refuse excluded
             LOCK storage/x WAL wal/diverged-2                         | managed      | Wait
-            LOCK storage/x WAL wal/diverged-2                         | force        | Start forced
+            LOCK storage/x WAL wal/diverged-2                         | force        | ForceNewCluster
             LOCK storage/ENGINE=other WAL                             |              | Refuse
             LOCK storage/ENGINE=other WAL                             | managed      | AskPeers
             LOCK storage/ENGINE=sqlite WAL                            |              | Start
@@ -90,7 +90,6 @@ class StartPolicyTest {
         Step step = Objects.requireNonNullElseGet(policy.prepare(), () -> policy.decide(null));
 
         assertThat(step.getClass().getSimpleName()
-                        + (step.equals(new Step.Start(true)) ? " forced" : "")
                         + (step.equals(new Step.Salvage(true)) ? " dropping" : "")
                         + (step instanceof Step.Refuse refuse && refuse.excluded() ? " excluded" : ""))
                 .isEqualTo(expected);
