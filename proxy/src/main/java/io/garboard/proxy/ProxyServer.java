@@ -4,6 +4,7 @@ import io.garboard.config.ListenUrl;
 import io.garboard.core.service.KubernetesPrefixes;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.Member;
+import io.garboard.core.task.ProcessThreads;
 import io.garboard.encryption.member.KeyringAdminService;
 import io.garboard.encryption.member.MemberEncryption;
 import io.garboard.proxy.api.ApiExtension;
@@ -29,7 +30,6 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
@@ -121,7 +121,7 @@ public final class ProxyServer {
                 encryption == null || keyring == null ? null : encryption::trouble,
                 strict -> encryption == null || (strict ? encryption.hasOpenedKeyring() : encryption.isReady()),
                 selfManagedWait);
-        this.timer = Executors.newSingleThreadScheduledExecutor(ProxyServer::daemon);
+        this.timer = ProcessThreads.timer("garboard-proxy-timer");
         this.leaderMonitor = new LeaderMonitor(member, calls);
         this.meters = metrics.meters();
         this.listeners = new Listeners(
@@ -159,12 +159,6 @@ public final class ProxyServer {
         http.servesClients();
         long millis = config.electionTimeoutMillis();
         leaderCheck = timer.scheduleAtFixedRate(leaderMonitor::check, millis, millis, TimeUnit.MILLISECONDS);
-    }
-
-    private static Thread daemon(Runnable task) {
-        Thread thread = new Thread(task, "garboard-proxy-timer");
-        thread.setDaemon(true);
-        return thread;
     }
 
     /** Reads the TLS files now instead of within a few seconds. */

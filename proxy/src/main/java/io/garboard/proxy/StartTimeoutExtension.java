@@ -1,5 +1,6 @@
 package io.garboard.proxy;
 
+import io.garboard.core.task.ProcessThreads;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -20,9 +21,7 @@ public final class StartTimeoutExtension implements AutoCloseable {
 
     StartTimeoutExtension(@Nullable String socket, long intervalMillis) {
         if (socket != null && !socket.isEmpty()) {
-            Thread thread = new Thread(() -> extend(socket, intervalMillis), "garboard-start-timeout");
-            thread.setDaemon(true);
-            thread.start();
+            ProcessThreads.start("garboard-start-timeout", () -> extend(socket, intervalMillis));
         }
     }
 

@@ -1,14 +1,18 @@
 package io.garboard.spi.deadline;
 
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.HashSet;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
@@ -24,10 +28,15 @@ public final class TimedCalls {
     /** How long to wait for the cleanup after a timeout or an interrupt. */
     private static final Duration GRACE = Duration.ofSeconds(1);
 
+    private static final Duration IDLE = Duration.ofMinutes(2);
+
     private final String threadName;
 
     /** Guarded by this. */
     private final Set<ExecutorService> stuck = new HashSet<>();
+
+    /** The threads of finished workers, so that calls go on while no thread can be started. Guarded by this. */
+    private final Deque<ThreadPoolExecutor> idle = new ArrayDeque<>();
 
     /** One for each store or service, so that one that hangs does not block the others. */
     public TimedCalls(String threadName) {
@@ -37,14 +46,34 @@ public final class TimedCalls {
     /**
      * Returns a new worker, which the caller must finish.
      *
-     * @throws TimeoutException if too many threads are stuck
+     * @throws TimeoutException if too many threads are stuck, or none can be started
      */
     public synchronized Worker worker() throws TimeoutException {
         stuck.removeIf(ExecutorService::isTerminated);
         if (stuck.size() >= STUCK_MAX) {
             throw new TimeoutException(stuck.size() + " earlier calls timed out and are still blocked");
         }
-        return new Worker();
+        ThreadPoolExecutor thread = idle.isEmpty() ? newThread() : idle.pop();
+        thread.allowCoreThreadTimeOut(false);
+        try {
+            thread.prestartCoreThread();
+        } catch (OutOfMemoryError e) {
+            throw new TimeoutException("cannot start a thread: check the limits on process IDs and memory");
+        }
+        return new Worker(thread);
+    }
+
+    private ThreadPoolExecutor newThread() {
+        return new ThreadPoolExecutor(1, 1, IDLE.toSeconds(), TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
+            Thread daemon = new Thread(task, threadName);
+            daemon.setDaemon(true);
+            return daemon;
+        });
+    }
+
+    private synchronized void recycle(ThreadPoolExecutor thread) {
+        thread.allowCoreThreadTimeOut(true);
+        idle.push(thread);
     }
 
     private synchronized void markStuck(ExecutorService thread) {
@@ -54,14 +83,13 @@ public final class TimedCalls {
     /** Runs the calls on one resource in order, on one thread. Used by one thread at a time. */
     public final class Worker {
 
-        private final ExecutorService thread = Executors.newSingleThreadExecutor(task -> {
-            Thread daemon = new Thread(task, threadName);
-            daemon.setDaemon(true);
-            return daemon;
-        });
+        private final ThreadPoolExecutor thread;
         private boolean abandoned;
+        private boolean finished;
 
-        private Worker() {}
+        private Worker(ThreadPoolExecutor thread) {
+            this.thread = thread;
+        }
 
         /**
          * Runs a call and rethrows what it throws. After a timeout or an interrupt the state of the resource is unknown, so
@@ -74,7 +102,7 @@ public final class TimedCalls {
             if (abandoned) {
                 throw new TimeoutException("an earlier call timed out or was interrupted");
             }
-            Future<T> result = thread.submit(call);
+            Future<T> result = submit(call);
             try {
                 return await(result, timeout, checked);
             } finally {
@@ -82,23 +110,35 @@ public final class TimedCalls {
             }
         }
 
-        /** Ends the thread once its call returns. */
-        public void finish() {
-            thread.shutdown();
+        private <T> Future<T> submit(Callable<T> call) {
+            if (finished) {
+                throw new RejectedExecutionException("the worker has finished");
+            }
+            return thread.submit(call);
         }
 
-        /** Ends the thread after a cleanup, which runs even if it has to wait for a stuck call. */
+        /** Gives the thread back. After a timeout or an interrupt, it ends once its call returns. */
+        public void finish() {
+            if (abandoned) {
+                thread.shutdown();
+            } else if (!finished) {
+                recycle(thread);
+            }
+            finished = true;
+        }
+
+        /** Finishes after a cleanup, which runs even if it has to wait for a stuck call. */
         public <E extends Exception> void finish(Duration timeout, Class<E> checked, AutoCloseable cleanup)
                 throws E, TimeoutException, InterruptedException {
-            Future<?> result = thread.submit(() -> {
+            Future<?> result = submit(() -> {
                 cleanup.close();
                 return true;
             });
-            finish();
             boolean interrupted = Thread.interrupted();
             try {
                 await(result, abandoned || interrupted ? GRACE : timeout, checked);
             } finally {
+                finish();
                 if (interrupted) {
                     Thread.currentThread().interrupt();
                 }

@@ -1,5 +1,6 @@
 package io.garboard.encryption.kmsv2;
 
+import io.garboard.core.task.ProcessThreads;
 import io.garboard.spi.encryption.KeyServiceException;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
@@ -36,6 +37,8 @@ final class PluginChannel implements AutoCloseable {
         }
         EventLoopGroup thread = new MultiThreadIoEventLoopGroup(
                 1, new DefaultThreadFactory("kms-v2", true), EpollIoHandler.newFactory());
+        // Started now, because a thread shortage during the first call would fail the channel for good.
+        ProcessThreads.retryStart("kms-v2", () -> thread.execute(() -> {}));
         ManagedChannel channel = NettyChannelBuilder.forAddress(new DomainSocketAddress(address))
                 .channelType(EpollDomainSocketChannel.class)
                 .eventLoopGroup(thread)

@@ -4,6 +4,7 @@ import io.garboard.core.error.EtcdError;
 import io.garboard.core.row.AnswerBuffer;
 import io.garboard.core.row.KeyValueRow;
 import io.garboard.core.service.ResponseCallback;
+import io.garboard.core.task.Supervisor;
 import io.garboard.encryption.cipher.ValueCipher;
 import io.garboard.encryption.cipher.ValueCipher.Decryptor;
 import io.garboard.encryption.keyring.UnwrappedKeyring;
@@ -222,8 +223,9 @@ final class DecryptingBuffer implements AnswerBuffer {
                 try {
                     unusable = finish();
                 } catch (RuntimeException e) {
+                    Supervisor.logRequestFailure(e);
                     fail(EtcdError.VALUE_UNREADABLE);
-                    throw e;
+                    return;
                 }
                 EncryptionRules now = source.current();
                 if ((unusable != null && !now.equals(rules)) || !now.readsAs(rules)) {

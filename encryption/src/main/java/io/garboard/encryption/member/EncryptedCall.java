@@ -3,6 +3,7 @@ package io.garboard.encryption.member;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
+import io.garboard.core.task.Supervisor;
 import io.garboard.encryption.member.EncryptionRules.UnusableValueException;
 
 /**
@@ -136,8 +137,9 @@ abstract class EncryptedCall<Q, T> implements ResponseCallback<T> {
             retry(e, () -> decryptAndSucceed(response));
             return;
         } catch (RuntimeException e) {
+            Supervisor.logRequestFailure(e);
             callback.fail(EtcdError.VALUE_UNREADABLE);
-            throw e;
+            return;
         }
         callback.succeed(decrypted);
     }

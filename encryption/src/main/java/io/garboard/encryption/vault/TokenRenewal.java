@@ -2,11 +2,11 @@ package io.garboard.encryption.vault;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import com.google.common.util.concurrent.ThreadFactoryBuilder;
+import io.garboard.core.task.ProcessThreads;
+import io.garboard.core.task.Supervisor;
 import io.garboard.spi.encryption.KeyServiceException;
 import java.net.http.HttpResponse;
 import java.util.Arrays;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -25,10 +25,7 @@ final class TokenRenewal implements AutoCloseable {
     private final VaultClient client;
     private final VaultToken token;
     private final LongSupplier nanoTime;
-    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(new ThreadFactoryBuilder()
-            .setNameFormat("vault-token-renewal")
-            .setDaemon(true)
-            .build());
+    private final ScheduledExecutorService timer = ProcessThreads.timer("vault-token-renewal");
 
     // Guarded by this.
     private String scheduledToken = "";
@@ -50,9 +47,11 @@ final class TokenRenewal implements AutoCloseable {
     }
 
     private void poll() {
+        // The first request starts the HTTP client's thread.
+        Supervisor.setEssential(false);
         try {
             renewIfDue();
-        } catch (KeyServiceException | RuntimeException e) {
+        } catch (KeyServiceException | RuntimeException | Error e) {
             warn("was not renewed, retrying: " + e.getMessage());
         }
     }

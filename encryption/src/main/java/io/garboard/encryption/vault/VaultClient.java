@@ -3,6 +3,7 @@ package io.garboard.encryption.vault;
 import static io.garboard.spi.encryption.KeyServiceException.Kind.REFUSED;
 import static io.garboard.spi.encryption.KeyServiceException.Kind.UNAVAILABLE;
 
+import io.garboard.core.task.ProcessThreads;
 import io.garboard.spi.encryption.KeyServiceException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -22,6 +23,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import javax.net.ssl.SSLContext;
@@ -120,6 +122,10 @@ final class VaultClient {
         if (present == null) {
             HttpClient.Builder builder = HttpClient.newBuilder()
                     .version(HttpClient.Version.HTTP_1_1)
+                    // With its own pool, one thread that cannot be started ends the client for good. The future keeps a
+                    // task's
+                    // failure from halting the process: the request times out instead.
+                    .executor(task -> ProcessThreads.shared().execute(new FutureTask<>(task, true)))
                     // A standby sends its clients to the active node.
                     .followRedirects(HttpClient.Redirect.NORMAL)
                     .connectTimeout(Duration.ofMillis(timeoutMillis));

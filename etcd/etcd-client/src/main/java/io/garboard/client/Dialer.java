@@ -1,6 +1,7 @@
 package io.garboard.client;
 
 import io.garboard.config.ListenUrl;
+import io.garboard.core.task.ProcessThreads;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -10,7 +11,6 @@ import io.netty.channel.EventLoop;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.nio.NioDomainSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.Promise;
 import java.net.InetAddress;
@@ -18,14 +18,10 @@ import java.net.UnixDomainSocketAddress;
 import java.net.UnknownHostException;
 import java.util.Iterator;
 import java.util.List;
-import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 
 /** Opens connections: asks the system's resolver off the event loop, then tries each address in turn. */
 final class Dialer {
-    private static final Executor LOOKUPS =
-            Executors.newCachedThreadPool(new DefaultThreadFactory("garboard-resolver", true));
 
     private Dialer() {}
 
@@ -34,7 +30,7 @@ final class Dialer {
         if (url.scheme().isUnix()) {
             return dialUnix(loop, url, result);
         }
-        LOOKUPS.execute(() -> {
+        ProcessThreads.shared().execute(() -> {
             try {
                 Iterator<InetAddress> addresses =
                         List.of(InetAddress.getAllByName(url.host())).iterator();

@@ -5,6 +5,8 @@ import io.garboard.core.backup.Restore;
 import io.garboard.core.backup.SavedState;
 import io.garboard.core.backup.Workspace;
 import io.garboard.core.task.HeapBudget;
+import io.garboard.core.task.ProcessThreads;
+import io.garboard.core.task.Worker;
 import io.garboard.core.wal.BulkFile;
 import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
@@ -17,9 +19,8 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.zip.GZIPInputStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -59,7 +60,7 @@ final class BackupDownload implements AutoCloseable {
     private final Map<BackupFile, Long> sizes;
     private long leftBytes;
     private final ArrayDeque<Coming> ahead = new ArrayDeque<>();
-    private final ExecutorService threads = Executors.newFixedThreadPool(AHEAD);
+    private final Worker threads;
 
     /** Begins; {@code work}: a directory for files that are being read. */
     BackupDownload(BackupStore store, List<BackupFile> chain, Workspace work) throws IOException {
@@ -73,6 +74,7 @@ final class BackupDownload implements AutoCloseable {
         this.files = chain.size();
         this.sizes = Evidence.reach(() -> StoreListing.sizes(store, chain));
         chain.forEach(file -> leftBytes += sizeBytes(file));
+        this.threads = ProcessThreads.pool("backup-download", AHEAD);
     }
 
     private long sizeBytes(BackupFile file) {
@@ -107,7 +109,9 @@ final class BackupDownload implements AutoCloseable {
                 && (ahead.isEmpty() || (ahead.size() < AHEAD && bytes + sizeBytes(rest.element()) <= AHEAD_BYTES))) {
             BackupFile file = rest.remove();
             bytes += sizeBytes(file);
-            ahead.add(new Coming(file, threads.submit(() -> fetch(file))));
+            FutureTask<Fetched> download = new FutureTask<>(() -> fetch(file));
+            threads.execute(download);
+            ahead.add(new Coming(file, download));
         }
     }
 
@@ -175,7 +179,7 @@ final class BackupDownload implements AutoCloseable {
 
     @Override
     public void close() {
-        threads.shutdown();
+        threads.close(0);
         for (Coming left : ahead) {
             try {
                 await(left.state()).state().close();

@@ -71,7 +71,8 @@ final class BackupLoop implements AutoCloseable {
             step.run();
             lastError = "";
             pauseMillis = PAUSE_MILLIS;
-        } catch (IOException | RuntimeException e) {
+        } catch (IOException | RuntimeException | OutOfMemoryError e) {
+            // Clients can use up direct memory for a moment. A full heap ends the JVM instead.
             failures.incrementAndGet();
             if (!closed && !e.toString().equals(lastError)) {
                 LOG.error("backup: {} failed, retrying: {}", name, e.toString());

@@ -93,7 +93,7 @@ final class FullBackup {
             BackupFile saved = save(timeline);
             asked.forEach(request -> request.complete(saved));
             expiry.afterFull(saved, scheduled);
-        } catch (IOException | InterruptedException | RuntimeException e) {
+        } catch (IOException | InterruptedException | RuntimeException | Error e) {
             fail(asked, e);
             throw e;
         }
@@ -110,7 +110,7 @@ final class FullBackup {
         return taken;
     }
 
-    private static void fail(List<CompletableFuture<BackupFile>> requests, Exception failure) {
+    private static void fail(List<CompletableFuture<BackupFile>> requests, Throwable failure) {
         requests.forEach(request -> request.completeExceptionally(failure));
     }
 

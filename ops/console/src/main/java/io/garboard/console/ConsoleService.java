@@ -21,11 +21,11 @@ import io.garboard.core.service.KvService;
 import io.garboard.core.service.Member;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
+import io.garboard.core.task.ProcessThreads;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -38,9 +38,8 @@ import java.util.concurrent.TimeUnit;
 public final class ConsoleService implements AutoCloseable {
 
     private final Member member;
-    private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(ConsoleService::daemon);
-    private final ScheduledExecutorService counting =
-            Executors.newSingleThreadScheduledExecutor(ConsoleService::daemon);
+    private final ScheduledExecutorService thread = ProcessThreads.timer("console");
+    private final ScheduledExecutorService counting = ProcessThreads.timer("console");
     private final TrafficMonitor traffic;
     private final SpaceMonitor space;
     private final ClusterOverview overview;
@@ -66,12 +65,6 @@ public final class ConsoleService implements AutoCloseable {
         this.objects = new ObjectHistory(keys, kubernetes);
         this.changes = new RecentChanges(member.watch(), clock);
         var unused = thread.scheduleWithFixedDelay(changes::sweep, 1, 1, TimeUnit.MINUTES);
-    }
-
-    private static Thread daemon(Runnable task) {
-        Thread thread = new Thread(task, "console");
-        thread.setDaemon(true);
-        return thread;
     }
 
     /** The same service, whose requests are counted while somebody asks for {@link #traffic}. */

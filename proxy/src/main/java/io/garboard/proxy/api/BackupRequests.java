@@ -1,7 +1,6 @@
 package io.garboard.proxy.api;
 
 import com.google.protobuf.StringValue;
-import com.linecorp.armeria.common.CommonPools;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.service.AuthService;
 import io.garboard.proxy.call.GrpcErrors;
@@ -38,7 +37,7 @@ public final class BackupRequests {
         TextMethods.bind(methods, NOW, (context, reply) -> {
             EtcdError refusal = users.refusesAdministration(context);
             if (refusal == null) {
-                CommonPools.blockingTaskExecutor().execute(() -> run(now, reply));
+                BlockingRequests.execute(reply, () -> run(now, reply));
             } else {
                 reply.fail(GrpcErrors.status(refusal));
             }
@@ -53,8 +52,6 @@ public final class BackupRequests {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             reply.fail(Status.UNAVAILABLE.withDescription("garboard: the member stops"));
-        } catch (RuntimeException e) {
-            reply.fail(GrpcErrors.unexpected(e));
         }
     }
 }

@@ -1,12 +1,10 @@
 package io.garboard.proxy.api;
 
 import com.google.protobuf.StringValue;
-import com.linecorp.armeria.common.CommonPools;
 import io.garboard.core.service.Caller;
 import io.garboard.core.service.Caller.Role;
 import io.garboard.encryption.member.KeyringAdminService;
 import io.garboard.encryption.member.KeyringAdminService.KeyringChangeException;
-import io.garboard.proxy.call.GrpcErrors;
 import io.garboard.proxy.call.Methods;
 import io.garboard.proxy.call.UnaryHandler.Reply;
 import io.grpc.Status;
@@ -36,7 +34,7 @@ public final class KeyringRequests {
     private static void bind(Methods methods, String name, Operation operation) {
         TextMethods.bind(methods, SERVICE + "/" + name, (context, reply) -> {
             if (isAllowed(context.caller(), reply)) {
-                CommonPools.blockingTaskExecutor().execute(() -> run(operation, reply));
+                BlockingRequests.execute(reply, () -> run(operation, reply));
             }
         });
     }
@@ -58,8 +56,6 @@ public final class KeyringRequests {
             reply.succeed(StringValue.of(operation.run()));
         } catch (KeyringChangeException e) {
             reply.fail(Status.UNAVAILABLE.withDescription("garboard: " + e.getMessage()));
-        } catch (RuntimeException e) {
-            reply.fail(GrpcErrors.unexpected(e));
         }
     }
 }

@@ -7,10 +7,10 @@ import com.google.protobuf.MessageLite;
 import com.google.protobuf.TextFormat;
 import io.garboard.core.service.Member;
 import io.garboard.core.service.RequestContext;
+import io.garboard.core.task.ProcessThreads;
 import io.grpc.Status;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
@@ -61,7 +61,7 @@ final class AccessLog {
     private final Failures changes;
 
     AccessLog(Member member) {
-        this(member, CompletableFuture.delayedExecutor(WINDOW_SECONDS, TimeUnit.SECONDS));
+        this(member, ProcessThreads.delayed(WINDOW_SECONDS, TimeUnit.SECONDS));
     }
 
     /** {@code afterWindow} runs a task when the window that begins now is over. */

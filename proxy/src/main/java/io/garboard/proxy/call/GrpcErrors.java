@@ -1,19 +1,16 @@
 package io.garboard.proxy.call;
 
 import io.garboard.core.error.EtcdError;
+import io.garboard.core.task.Supervisor;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** The one place where failures become gRPC statuses. */
 public final class GrpcErrors {
-
-    private static final Logger LOG = LoggerFactory.getLogger(GrpcErrors.class);
 
     private static final Map<EtcdError, Status> STATUSES = new EnumMap<>(EtcdError.class);
 
@@ -24,9 +21,6 @@ public final class GrpcErrors {
     }
 
     public static final String UNEXPECTED_END = "unexpected EOF";
-
-    /** For what should not happen. */
-    private static final Status UNEXPECTED = Status.INTERNAL.withDescription("garboard: internal error");
 
     private GrpcErrors() {}
 
@@ -75,11 +69,8 @@ public final class GrpcErrors {
         if (cause instanceof StatusException e) {
             return e.getStatus();
         }
-        LOG.error(
-                "unexpected failure while serving a request: {}",
-                cause.getClass().getName(),
-                withoutText(cause));
-        return UNEXPECTED;
+        Supervisor.logRequestFailure(cause);
+        return status(EtcdError.INTERNAL_ERROR);
     }
 
     static Status deadlineExceeded() {
@@ -144,12 +135,5 @@ public final class GrpcErrors {
     public static Status unknownEncoding(String encoding) {
         return Status.UNIMPLEMENTED.withDescription(
                 "grpc: Decompressor is not installed for grpc-encoding \"" + encoding + "\"");
-    }
-
-    /** The same stack trace under an exception whose text is only the type's name. */
-    private static Throwable withoutText(Throwable cause) {
-        Throwable copy = new Throwable(cause.getClass().getName(), null, false, true) {};
-        copy.setStackTrace(cause.getStackTrace());
-        return copy;
     }
 }

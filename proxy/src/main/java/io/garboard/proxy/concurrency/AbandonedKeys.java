@@ -100,7 +100,7 @@ final class AbandonedKeys {
         public void run() {
             try {
                 kv.txn(context, request, this);
-            } catch (RuntimeException e) {
+            } catch (RuntimeException | Error e) {
                 // It is logged, and the others go on.
                 var unused = GrpcErrors.unexpected(e);
                 ended();

@@ -3,6 +3,7 @@ package io.garboard.proxy.concurrency;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.LeaseService;
 import io.garboard.core.service.WatchService;
+import io.garboard.core.task.ProcessThreads;
 import io.garboard.etcd.election.CampaignResponse;
 import io.garboard.etcd.election.ElectionGrpc;
 import io.garboard.etcd.election.LeaderResponse;
@@ -10,7 +11,6 @@ import io.garboard.etcd.lock.LockGrpc;
 import io.garboard.etcd.lock.LockResponse;
 import io.garboard.proxy.call.Exchange.Opening;
 import io.garboard.proxy.call.Methods;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
@@ -25,7 +25,7 @@ public final class ConcurrencyMethods {
      * @param kv checks the form of requests, too
      */
     public static void bind(Methods methods, KvService kv, WatchService watch, LeaseService lease) {
-        bind(methods, kv, watch, lease, CompletableFuture.delayedExecutor(500, TimeUnit.MILLISECONDS));
+        bind(methods, kv, watch, lease, ProcessThreads.delayed(500, TimeUnit.MILLISECONDS));
     }
 
     /** @param afterPause see {@link AbandonedKeys} */

@@ -5,10 +5,10 @@ import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
-import com.linecorp.armeria.common.util.BlockingTaskExecutor;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
 import io.garboard.core.service.Member;
+import io.garboard.core.task.ProcessThreads;
 import io.garboard.etcd.rpc.AlarmType;
 import io.garboard.proxy.AccessRules;
 import io.garboard.proxy.ProxyConfig;
@@ -29,15 +29,12 @@ import org.jspecify.annotations.Nullable;
 public final class HttpEndpoints {
 
     /** Armeria's shared pool would start a thread for each scrape, up to 200. */
-    private static final Executor SCRAPER = BlockingTaskExecutor.builder()
-            .numThreads(1)
-            .threadNamePrefix("metrics")
-            .build();
+    private static final Executor SCRAPER = ProcessThreads.pool("metrics", 1);
 
     public static final MediaType PROMETHEUS = MediaType.parse("text/plain; version=0.0.4; charset=utf-8");
 
     /** Whoever asks again and again costs a core a few percent of its time, and not all of it. */
-    private static final Executor BETWEEN_SCRAPES = CompletableFuture.delayedExecutor(100, TimeUnit.MILLISECONDS);
+    private static final Executor BETWEEN_SCRAPES = ProcessThreads.delayed(100, TimeUnit.MILLISECONDS);
 
     private final Member member;
     private final Versions versions;

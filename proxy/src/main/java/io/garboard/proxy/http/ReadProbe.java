@@ -5,6 +5,7 @@ import io.garboard.core.error.EtcdError;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
+import io.garboard.core.task.ProcessThreads;
 import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.etcd.wire.RangeResponse;
 import java.util.concurrent.CompletableFuture;
@@ -21,7 +22,7 @@ final class ReadProbe {
             .build();
 
     /** Each read that needs a leader is a question to the other members, so a flood of probes is one a few milliseconds. */
-    private static final Executor PAUSE = CompletableFuture.delayedExecutor(10, TimeUnit.MILLISECONDS);
+    private static final Executor PAUSE = ProcessThreads.delayed(10, TimeUnit.MILLISECONDS);
 
     private final KvService kv;
     private final long timeoutMillis;

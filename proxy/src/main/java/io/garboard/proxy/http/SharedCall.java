@@ -69,7 +69,7 @@ final class SharedCall<T> {
     private CompletableFuture<T> begin() {
         try {
             return call.get();
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | Error e) {
             return CompletableFuture.failedFuture(e);
         }
     }

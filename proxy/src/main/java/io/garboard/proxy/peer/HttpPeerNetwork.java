@@ -13,6 +13,8 @@ import io.garboard.core.peer.SnapshotFile;
 import io.garboard.core.peer.wire.ManagedStatus;
 import io.garboard.core.peer.wire.PeerRequest;
 import io.garboard.core.raft.Message;
+import io.garboard.core.task.ProcessThreads;
+import io.garboard.core.task.Worker;
 import io.garboard.proxy.tls.PeerTls;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
@@ -20,15 +22,10 @@ import java.security.SecureRandom;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The network between members over HTTP/2, plain or with mutual TLS. To each other member this one keeps two
@@ -37,8 +34,6 @@ import org.slf4j.LoggerFactory;
  * <p>Life: {@link #start}, then any use from any thread, then {@link #close}.
  */
 public final class HttpPeerNetwork implements PeerNetwork {
-
-    private static final Logger LOG = LoggerFactory.getLogger(HttpPeerNetwork.class);
 
     /** What runs while the network is open. */
     private record Running(PeerLinks links, PeerCalls calls, OutboundSnapshots snapshots, StreamService streams) {}
@@ -50,7 +45,7 @@ public final class HttpPeerNetwork implements PeerNetwork {
     private final PeerMetrics metrics;
     private final PeerClients clients;
     private final ForeignCallers foreign = new ForeignCallers();
-    private final ExecutorService blocking;
+    private final Worker blocking;
     private final ScheduledExecutorService timer;
     private @Nullable PeerListeners listeners;
     private volatile @Nullable Running running;
@@ -82,21 +77,13 @@ public final class HttpPeerNetwork implements PeerNetwork {
         }
         this.metrics = new PeerMetrics(meters, config.memberId());
         this.clients = new PeerClients(config.timing(), tls);
-        AtomicInteger count = new AtomicInteger();
-        this.blocking =
-                Executors.newCachedThreadPool(task -> daemon(task, "garboard-peer-files-" + count.incrementAndGet()));
-        this.timer = Executors.newSingleThreadScheduledExecutor(task -> daemon(task, "garboard-peer-timer"));
+        this.blocking = ProcessThreads.pool("garboard-peer-files", Integer.MAX_VALUE);
+        this.timer = ProcessThreads.timer("garboard-peer-timer");
     }
 
     @Override
     public PeerDirectory directory() {
         return new RemoteMembers(config.tls());
-    }
-
-    private static Thread daemon(Runnable task, String name) {
-        Thread thread = new Thread(task, name);
-        thread.setDaemon(true);
-        return thread;
     }
 
     @Override
@@ -226,17 +213,6 @@ public final class HttpPeerNetwork implements PeerNetwork {
             listeners.close();
         }
         clients.close();
-        blocking.shutdown();
-        awaitFiles();
-    }
-
-    private void awaitFiles() {
-        try {
-            if (!blocking.awaitTermination(5, TimeUnit.SECONDS)) {
-                LOG.warn("a snapshot's file is still being worked on after 5 s");
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        blocking.close(TimeUnit.SECONDS.toMillis(5));
     }
 }

@@ -15,6 +15,7 @@ import io.garboard.core.peer.MalformedMessageException;
 import io.garboard.core.peer.MessageReader;
 import io.garboard.core.peer.PeerHandler;
 import io.garboard.core.raft.Message;
+import io.garboard.core.task.Supervisor;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.EventLoop;
 import java.util.concurrent.CompletableFuture;
@@ -95,12 +96,12 @@ final class InboundStream implements Subscriber<HttpObject>, FrameReader.Sink {
         response.write(headers.build());
         request.subscribe(this, loop, SubscriptionOption.WITH_POOLED_OBJECTS);
         var check = loop.scheduleAtFixedRate(
-                () -> {
+                Supervisor.supervised("peer-silence-check", () -> {
                     if (!heard) {
                         end("nothing was heard for " + silenceMillis + " ms");
                     }
                     heard = false;
-                },
+                }),
                 silenceMillis,
                 silenceMillis,
                 TimeUnit.MILLISECONDS);

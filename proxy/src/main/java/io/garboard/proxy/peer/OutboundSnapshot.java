@@ -134,7 +134,14 @@ final class OutboundSnapshot implements Publisher<HttpObject>, Subscription, Sub
     /** On a thread that may block. */
     private void read(long from) {
         int length = (int) Math.min(CHUNK_BYTES, sizeBytes - from);
-        ByteBuf chunk = PooledByteBufAllocator.DEFAULT.directBuffer(length, length);
+        ByteBuf chunk;
+        try {
+            chunk = PooledByteBufAllocator.DEFAULT.directBuffer(length, length);
+        } catch (OutOfMemoryError e) {
+            // Clients can use up direct memory for a moment.
+            loop.execute(() -> fail("cannot read the snapshot: " + e.getMessage()));
+            return;
+        }
         try {
             ByteBuffer target = chunk.nioBuffer(0, length);
             while (target.hasRemaining()) {

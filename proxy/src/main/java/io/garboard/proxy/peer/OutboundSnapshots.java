@@ -3,6 +3,7 @@ package io.garboard.proxy.peer;
 import com.linecorp.armeria.common.HttpRequest;
 import io.garboard.core.peer.SnapshotCallback;
 import io.garboard.core.peer.SnapshotFile;
+import io.garboard.core.task.Supervisor;
 import io.netty.channel.EventLoop;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -43,11 +44,11 @@ final class OutboundSnapshots {
                 HttpRequest.of(OutboundSnapshot.headers(context.config(), memberId, file.header()), send));
         long stallMillis = STALL_SILENCES * context.config().timing().silenceMillis();
         var watch = loop.scheduleAtFixedRate(
-                () -> {
+                Supervisor.supervised("snapshot-stall-check", () -> {
                     if (!send.takeProgress()) {
                         send.fail("nothing moved for " + stallMillis + " ms");
                     }
-                },
+                }),
                 stallMillis,
                 stallMillis,
                 TimeUnit.MILLISECONDS);

@@ -2,7 +2,6 @@ package io.garboard.proxy.peer;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
 
-import com.linecorp.armeria.common.util.EventLoopGroups;
 import io.garboard.proxy.tls.PeerTls;
 import io.garboard.proxy.transport.EventLoops;
 import io.netty.channel.EventLoop;
@@ -18,7 +17,7 @@ final class PeerClients {
     /** One thread for the streams and calls, one for snapshots. */
     private final EventLoopGroup messageLoop = new EventLoops(1, "garboard-peers").group();
 
-    private final EventLoopGroup snapshotLoop = EventLoopGroups.newEventLoopGroup(1, "garboard-peer-snapshots", true);
+    private final EventLoopGroup snapshotLoop = new EventLoops(1, "garboard-peer-snapshots").group();
 
     PeerClients(PeerConfig.Timing timing, @Nullable PeerTls tls) {
         this.timing = timing;

@@ -1,9 +1,9 @@
 package io.garboard.proxy.peer;
 
 import io.garboard.config.ListenUrl;
+import io.garboard.core.task.ProcessThreads;
 import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.util.NetUtil;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.IDN;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,8 +24,7 @@ import org.jspecify.annotations.Nullable;
 record PeerEndpoint(String url, boolean isTls, @Nullable String host, SocketAddress address) {
 
     /** Never shut down: a lookup cannot be interrupted, and must not delay a member's stop. */
-    static final Executor LOOKUPS =
-            Executors.newCachedThreadPool(new DefaultThreadFactory("garboard-peer-resolver", true));
+    static final Executor LOOKUPS = ProcessThreads.shared();
 
     /** Asks the system's resolver, on another thread. Yields at least one address, in the order to try them. */
     static CompletableFuture<List<PeerEndpoint>> resolve(String url) {

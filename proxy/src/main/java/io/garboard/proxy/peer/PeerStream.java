@@ -9,6 +9,7 @@ import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.cluster.LinkError;
 import io.garboard.core.membership.HistoryOrigin;
 import io.garboard.core.raft.Message;
+import io.garboard.core.task.Supervisor;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.PooledByteBufAllocator;
@@ -202,7 +203,10 @@ final class PeerStream implements StreamRequest.Owner {
             owner.up(this, opened, endpoint, headers.get(PeerProtocol.PROCESS, ""));
         }
         timer = loop.scheduleAtFixedRate(
-                this::probe, 0, context.config().timing().probeMillis(), TimeUnit.MILLISECONDS);
+                Supervisor.supervised("peer-probe", this::probe),
+                0,
+                context.config().timing().probeMillis(),
+                TimeUnit.MILLISECONDS);
         pump();
     }
 

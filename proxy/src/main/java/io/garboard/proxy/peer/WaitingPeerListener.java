@@ -1,8 +1,8 @@
 package io.garboard.proxy.peer;
 
-import com.linecorp.armeria.common.CommonPools;
 import com.linecorp.armeria.common.HttpStatus;
 import io.garboard.core.peer.wire.ManagedStatus;
+import io.garboard.core.task.ProcessThreads;
 import io.garboard.proxy.http.HttpAnswers;
 import io.garboard.proxy.tls.PeerTls;
 import io.garboard.proxy.transport.EventLoops;
@@ -27,7 +27,7 @@ public final class WaitingPeerListener implements AutoCloseable {
                 config,
                 tls,
                 loop.group(),
-                CommonPools.blockingTaskExecutor(),
+                ProcessThreads.shared(),
                 builder -> builder.serviceUnder("/", (ctx, request) -> {
                     if (request.headers().contains(PeerProtocol.CLUSTER)) {
                         contacted.accept(PeerProtocol.urls(request.headers(), PeerProtocol.PEER_URLS));

@@ -5,14 +5,19 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import com.linecorp.armeria.common.Flags;
 import com.linecorp.armeria.common.util.EventLoopGroups;
 import com.linecorp.armeria.common.util.ThreadFactories;
+import io.garboard.core.task.ProcessThreads;
+import io.garboard.core.task.StallDetector;
+import io.garboard.core.task.Supervisor;
 import io.garboard.proxy.ConnectionLimits;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.IoEventLoop;
+import io.netty.channel.IoEventLoopGroup;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.SingleThreadIoEventLoop;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.nio.NioIoHandler;
+import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.RejectedExecutionHandlers;
 import java.util.concurrent.Executor;
@@ -22,6 +27,8 @@ import org.jspecify.annotations.Nullable;
 /** The threads that serve connections, and those that accept them. */
 public final class EventLoops {
 
+    private static final long PROBE_SECONDS = 10;
+
     private final EventLoopGroup group;
 
     /** Starts so many threads. To be closed by whoever is told to do so. */
@@ -30,6 +37,7 @@ public final class EventLoops {
         group = handlers == null
                 ? EventLoopGroups.newEventLoopGroup(threads, name, true)
                 : new Workers(threads, ThreadFactories.newEventLoopThreadFactory(name, true), handlers);
+        supervise(group, name);
     }
 
     /** One for each processor, as far as direct memory goes: each keeps buffers of its own. */
@@ -54,9 +62,40 @@ public final class EventLoops {
     /** One thread that accepts connections, and ends at once when its listener is closed. */
     public static EventLoopGroup acceptor(String name) {
         IoHandlerFactory handlers = handlers();
-        return handlers == null
+        EventLoopGroup group = handlers == null
                 ? EventLoopGroups.newEventLoopGroup(1, name, true)
                 : new Acceptor(ThreadFactories.newThreadFactory(name, true), handlers);
+        supervise(group, name);
+        return group;
+    }
+
+    /** Starts the threads, which Netty would do on first use, and reports a loop that ends or blocks. */
+    private static void supervise(EventLoopGroup group, String name) {
+        for (EventExecutor loop : group) {
+            ProcessThreads.retryStart(name, () -> loop.execute(() -> {}));
+            StallDetector stalls = new StallDetector(name).register();
+            // The next probe always counts as pending work.
+            stalls.begin();
+            Runnable probe = () -> {
+                stalls.begin();
+                stalls.complete();
+            };
+            // Netty cancels the probe when the loop ends.
+            var unused = loop.scheduleWithFixedDelay(probe, PROBE_SECONDS, PROBE_SECONDS, SECONDS)
+                    .addListener(ended -> stalls.close());
+        }
+    }
+
+    /** Netty only logs the failure that ends a loop, and with it all of that loop's connections. */
+    private static final class SupervisedLoop extends SingleThreadIoEventLoop {
+        SupervisedLoop(IoEventLoopGroup group, Executor executor, IoHandlerFactory handlers, long tasksMillis) {
+            super(group, executor, handlers, Integer.MAX_VALUE, RejectedExecutionHandlers.reject(), tasksMillis);
+        }
+
+        @Override
+        protected void run() {
+            Supervisor.supervised(Thread.currentThread().getName(), super::run).run();
+        }
     }
 
     /** Null if the HTTP library is told to use something unusual. */
@@ -72,6 +111,11 @@ public final class EventLoops {
     private static final class Acceptor extends MultiThreadIoEventLoopGroup {
         Acceptor(ThreadFactory threads, IoHandlerFactory handlers) {
             super(1, threads, handlers);
+        }
+
+        @Override
+        protected IoEventLoop newChild(Executor executor, IoHandlerFactory handlers, Object... arguments) {
+            return new SupervisedLoop(this, executor, handlers, SECONDS.toMillis(1));
         }
 
         @Override
@@ -95,8 +139,7 @@ public final class EventLoops {
 
         @Override
         protected IoEventLoop newChild(Executor executor, IoHandlerFactory handlers, Object... arguments) {
-            return new SingleThreadIoEventLoop(
-                    this, executor, handlers, Integer.MAX_VALUE, RejectedExecutionHandlers.reject(), TASKS_MILLIS);
+            return new SupervisedLoop(this, executor, handlers, TASKS_MILLIS);
         }
     }
 }

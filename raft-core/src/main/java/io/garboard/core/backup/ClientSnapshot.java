@@ -10,6 +10,7 @@ import io.garboard.core.service.SnapshotInfo;
 import io.garboard.core.service.SnapshotStream;
 import io.garboard.core.storage.BufferedStorage;
 import io.garboard.core.storage.EngineView;
+import io.garboard.core.storage.UncheckedBackendFailure;
 import io.garboard.core.task.Worker;
 import io.garboard.etcd.rpc.SnapshotResponse;
 import io.garboard.spi.storage.StorageException;
@@ -245,12 +246,12 @@ final class ClientSnapshot implements SnapshotStream {
         } catch (StorageException e) {
             LOG.error("failed to send snapshot to client: {}", e.getMessage());
             error = EtcdError.STOPPED;
-            if (e.kind() == StorageException.Kind.CORRUPT) {
+            if (e.kind() == StorageException.Kind.CORRUPT && !(e.getCause() instanceof UncheckedBackendFailure)) {
                 faults.halt("the backend failed in a read: " + e.getMessage(), e);
             }
         } catch (EngineReplacedException e) {
             error = EtcdError.STOPPED;
-        } catch (IOException | RuntimeException e) {
+        } catch (IOException | RuntimeException | Error e) {
             LOG.error("failed to send snapshot to client", e);
             error = EtcdError.STOPPED;
         }

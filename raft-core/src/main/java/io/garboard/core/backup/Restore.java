@@ -16,6 +16,8 @@ import io.garboard.core.row.RowDecryptor.UnreadableRowException;
 import io.garboard.core.storage.EngineLoader;
 import io.garboard.core.storage.EngineLoader.EngineFailure;
 import io.garboard.core.storage.Tables;
+import io.garboard.core.task.ProcessThreads;
+import io.garboard.core.task.Worker;
 import io.garboard.spi.storage.ReadView;
 import io.garboard.spi.storage.StateMachineStorage;
 import io.garboard.spi.storage.StorageException;
@@ -26,8 +28,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -163,7 +163,7 @@ public final class Restore {
      */
     public long into(StateMachineStorage engine, long bumpRevisions, LongConsumer leftBytes)
             throws IOException, StorageException {
-        ExecutorService commits = Executors.newSingleThreadExecutor();
+        Worker commits = ProcessThreads.pool("backend-load", 1);
         EngineLoader loader = new EngineLoader(engine, commits);
         try {
             fill(loader, leftBytes);
@@ -177,7 +177,7 @@ public final class Restore {
             throw e.failure();
         } finally {
             loader.abandon();
-            commits.shutdown();
+            commits.close(0);
         }
     }
 

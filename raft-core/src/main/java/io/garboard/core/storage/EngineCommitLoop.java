@@ -2,6 +2,7 @@ package io.garboard.core.storage;
 
 import io.garboard.core.metrics.DurationObserver;
 import io.garboard.core.task.MemberThreads;
+import io.garboard.core.task.StallDetector;
 import io.garboard.core.task.Worker;
 import io.garboard.spi.storage.StateMachineStorage;
 import io.garboard.spi.storage.StorageException;
@@ -34,6 +35,7 @@ public final class EngineCommitLoop implements AutoCloseable {
 
     private final Worker worker;
     private final Worker background;
+    private final StallDetector stalls;
     private final LongSupplier nanoClock;
     private final DurationObserver commitDurations;
     private final StorageFaultListener faults;
@@ -62,12 +64,14 @@ public final class EngineCommitLoop implements AutoCloseable {
             StorageFaultListener faults) {
         this.worker = threads.background("storage", Integer.MAX_VALUE);
         this.background = threads.background("storage-background", Integer.MAX_VALUE);
+        this.stalls = threads.stallDetector("backend-commit");
         this.nanoClock = nanoClock;
         this.commitDurations = commitDurations;
         this.faults = faults;
     }
 
     void submit(Step step) {
+        stalls.begin();
         synchronized (steps) {
             steps.addLast(step);
             if (running) {
@@ -87,6 +91,7 @@ public final class EngineCommitLoop implements AutoCloseable {
             synchronized (steps) {
                 steps.removeFirst();
             }
+            stalls.complete();
         }
     }
 
@@ -188,6 +193,7 @@ public final class EngineCommitLoop implements AutoCloseable {
     @Override
     public void close() {
         stopTryingAgain();
+        stalls.close();
         background.close(Long.MAX_VALUE);
         worker.close(Long.MAX_VALUE);
         // What waited to be tried again gets its last try here.

@@ -165,6 +165,8 @@ public final class EngineScrub {
     }
 
     private void found(StorageException e) {
+        // An unchecked exception says nothing about the rows.
+        UncheckedBackendFailure.rethrow(e);
         damaged++;
         hasFoundDamage = true;
         last = String.valueOf(e.getMessage());

@@ -1,9 +1,9 @@
 package io.garboard.server.launch;
 
 import com.sun.management.HotSpotDiagnosticMXBean;
+import io.garboard.core.task.ProcessThreads;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -29,11 +29,7 @@ final class HeapTrimmer {
     /** Runs until the process ends. */
     static void start() {
         HeapTrimmer trimmer = new HeapTrimmer();
-        var unused = Executors.newSingleThreadScheduledExecutor(task -> {
-                    Thread thread = new Thread(task, "heap-trimmer");
-                    thread.setDaemon(true);
-                    return thread;
-                })
+        var unused = ProcessThreads.timer("heap-trimmer")
                 .scheduleWithFixedDelay(trimmer::check, PERIOD_SECONDS, PERIOD_SECONDS, TimeUnit.SECONDS);
     }
 

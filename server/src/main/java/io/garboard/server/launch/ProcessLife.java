@@ -1,6 +1,7 @@
 package io.garboard.server.launch;
 
 import io.garboard.config.ErrorText;
+import io.garboard.core.task.Supervisor;
 import io.garboard.proxy.SystemdNotification;
 import io.garboard.server.config.ConfigException;
 import io.garboard.server.config.LoggingConfig;
@@ -27,6 +28,7 @@ record ProcessLife(LoggingConfig logging, Start start) {
         Shutdown shutdown = new Shutdown();
         try {
             LoggingSetup.start(logging);
+            Supervisor.install(new HaltingFaultHandler()::halt);
             shutdown.install();
             var unused = start.start(shutdown);
             HeapTrimmer.start();

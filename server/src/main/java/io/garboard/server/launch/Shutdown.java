@@ -1,5 +1,7 @@
 package io.garboard.server.launch;
 
+import io.garboard.core.task.ProcessThreads;
+import io.garboard.core.task.Supervisor;
 import io.garboard.server.launch.ServerAssembly.RunningServer;
 import io.garboard.server.logging.LoggingSetup;
 import java.util.concurrent.CountDownLatch;
@@ -41,6 +43,7 @@ final class Shutdown {
     /** The start failed: the process ends with the exit code that main gives. */
     synchronized void disarm() {
         disarmed = true;
+        Supervisor.uninstall();
     }
 
     /** The member does not belong to its cluster any more. Any thread; returns at once. */
@@ -58,9 +61,7 @@ final class Shutdown {
     private void exit(int code) {
         exitCode = code;
         // The hook does the rest; the thread that calls this is one that the hook waits for.
-        Thread exit = new Thread(() -> Runtime.getRuntime().exit(code), "exit");
-        exit.setDaemon(true);
-        exit.start();
+        ProcessThreads.shared().execute(() -> Runtime.getRuntime().exit(code));
     }
 
     /** Holds the main thread until the process ends. */
@@ -79,16 +80,21 @@ final class Shutdown {
         if (exitCode == ExitCode.OK) {
             log.info("signal received, draining");
         }
-        Thread drain = new Thread(this::drain, "drain");
-        drain.setDaemon(true);
+        CountDownLatch done = new CountDownLatch(1);
         boolean drained = false;
         try {
             if (running != null) {
                 running.prepareToStop();
             }
-            drain.start();
-            drain.join(TimeUnit.SECONDS.toMillis(DRAIN_SECONDS_MAX));
-            drained = !drain.isAlive();
+            Supervisor.uninstall();
+            ProcessThreads.shared().execute(() -> {
+                try {
+                    drain();
+                } finally {
+                    done.countDown();
+                }
+            });
+            drained = done.await(DRAIN_SECONDS_MAX, TimeUnit.SECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -30,7 +30,7 @@ public final class BackendCatalog {
         BackendCatalog catalog = new BackendCatalog();
         ClassLoader host = BackendCatalog.class.getClassLoader();
         for (StateMachineStorageProvider provider : ServiceLoader.load(StateMachineStorageProvider.class, host)) {
-            catalog.add(provider, EMBEDDED);
+            catalog.add(new PluginContext(host).wrap(StateMachineStorageProvider.class, provider), EMBEDDED);
         }
         if (pluginDir != null) {
             for (var found : PluginFolder.load(StateMachineStorageProvider.class, pluginDir, host)) {

@@ -37,7 +37,7 @@ public final class OtherProviders {
     private static <T> List<T> find(Class<T> spi, @Nullable Path pluginDir) throws ConfigException {
         ClassLoader host = OtherProviders.class.getClassLoader();
         List<T> found = new ArrayList<>();
-        ServiceLoader.load(spi, host).forEach(found::add);
+        ServiceLoader.load(spi, host).forEach(provider -> found.add(new PluginContext(host).wrap(spi, provider)));
         if (pluginDir != null) {
             PluginFolder.load(spi, pluginDir, host).forEach(plugin -> found.add(plugin.provider()));
         }

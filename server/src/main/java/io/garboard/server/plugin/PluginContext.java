@@ -1,18 +1,30 @@
 package io.garboard.server.plugin;
 
+import io.garboard.core.task.Supervisor;
 import io.garboard.spi.backup.BackupStore;
+import io.garboard.spi.encryption.KeyEncryptionService;
+import io.garboard.spi.encryption.KeyServiceException;
 import io.garboard.spi.storage.ReadView;
+import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
+import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Calls a plug-in with its own class loader as the thread's context class loader, through which libraries such as JDBC's
- * {@code DriverManager} find their parts. What the plug-in returns is wrapped in turn.
+ * The SPI's boundary. It calls a plug-in with its own class loader as the thread's context class loader, through which libraries
+ * such as JDBC's {@code DriverManager} find their parts, and {@linkplain PluginFailures translates} what it throws. What the
+ * plug-in returns is wrapped in turn.
  */
 record PluginContext(ClassLoader loader) {
+
+    private static final Logger LOG = LoggerFactory.getLogger(PluginContext.class);
 
     interface Call<T, E extends Throwable> {
         T run() throws E;
@@ -53,16 +65,75 @@ record PluginContext(ClassLoader loader) {
     }
 
     <T> T wrap(Class<T> spi, Object target) {
+        boolean isBackend = spi.getPackage().equals(ReadView.class.getPackage());
         return spi.cast(Proxy.newProxyInstance(loader, new Class<?>[] {spi}, (proxy, method, arguments) -> {
             if (method.getName().equals("equals")) {
                 return proxy == arguments[0];
             }
+            // Backup stores and key services can fail without halting the member, and so can the threads that they
+            // start.
+            boolean wasEssential = Supervisor.setEssential(isBackend);
             try {
-                return wrapResult(method.getReturnType(), call(() -> method.invoke(target, arguments)));
-            } catch (InvocationTargetException e) {
-                throw e.getTargetException();
+                return wrapResult(method.getReturnType(), invoke(target, method, arguments));
+            } catch (Throwable e) {
+                if (spi == KeyEncryptionService.class && method.getName().equals("close")) {
+                    LOG.warn("the key service failed to close", Supervisor.withoutMessage(e));
+                    return null;
+                }
+                throw translate(target, method, e);
+            } finally {
+                Supervisor.setEssential(wasEssential);
             }
         }));
+    }
+
+    private @Nullable Object invoke(Object target, Method method, Object @Nullable [] arguments) throws Throwable {
+        while (true) {
+            try {
+                Object result = call(() -> method.invoke(target, arguments));
+                return method.getReturnType() == void.class ? null : Objects.requireNonNull(result, "it returned null");
+            } catch (InvocationTargetException e) {
+                Throwable thrown = e.getTargetException();
+                boolean writes =
+                        method.getName().equals("commit") || method.getName().equals("sync");
+                if (!writes || thrown instanceof StorageException || !Supervisor.isThreadShortage(thrown)) {
+                    throw thrown;
+                }
+                // Not TRANSIENT, which promises that nothing was applied. The same batch can be applied twice.
+                Supervisor.pauseForThread("the backend");
+            }
+        }
+    }
+
+    private static Exception translate(Object target, Method method, Throwable thrown) {
+        List<Class<?>> declared = List.of(method.getExceptionTypes());
+        if (declared.contains(StorageException.class)) {
+            return PluginFailures.ofBackend(method.getName(), thrown);
+        } else if (declared.contains(KeyServiceException.class)) {
+            return PluginFailures.ofKeyService(method.getName(), thrown);
+        } else if (declared.contains(IOException.class)) {
+            return PluginFailures.ofStore(method.getName(), thrown);
+        }
+        return new IllegalStateException(
+                "plugin " + target.getClass().getName() + " failed in " + method.getName() + "()", thrown);
+    }
+
+    private <T> T callStore(String method, Call<T, IOException> call) throws IOException {
+        boolean wasEssential = Supervisor.setEssential(false);
+        try {
+            return call(call);
+        } catch (Throwable e) {
+            throw PluginFailures.ofStore(method, e);
+        } finally {
+            Supervisor.setEssential(wasEssential);
+        }
+    }
+
+    private void runStore(String method, Action<IOException> action) throws IOException {
+        callStore(method, () -> {
+            action.run();
+            return true;
+        });
     }
 
     private @Nullable Object wrapResult(Class<?> type, @Nullable Object result) {
@@ -82,27 +153,27 @@ record PluginContext(ClassLoader loader) {
         return new BackupStore.NewFile() {
             @Override
             public void write(int value) throws IOException {
-                run(() -> file.write(value));
+                runStore("write", () -> file.write(value));
             }
 
             @Override
             public void write(byte[] bytes, int offset, int length) throws IOException {
-                run(() -> file.write(bytes, offset, length));
+                runStore("write", () -> file.write(bytes, offset, length));
             }
 
             @Override
             public void flush() throws IOException {
-                run(file::flush);
+                runStore("flush", file::flush);
             }
 
             @Override
             public void commit() throws IOException {
-                run(file::commit);
+                runStore("commit", file::commit);
             }
 
             @Override
             public void close() throws IOException {
-                run(file::close);
+                runStore("close", file::close);
             }
         };
     }
@@ -111,22 +182,22 @@ record PluginContext(ClassLoader loader) {
         return new InputStream() {
             @Override
             public int read() throws IOException {
-                return call(file::read);
+                return callStore("read", file::read);
             }
 
             @Override
             public int read(byte[] bytes, int offset, int length) throws IOException {
-                return call(() -> file.read(bytes, offset, length));
+                return callStore("read", () -> file.read(bytes, offset, length));
             }
 
             @Override
             public int available() throws IOException {
-                return call(file::available);
+                return callStore("available", file::available);
             }
 
             @Override
             public void close() throws IOException {
-                run(file::close);
+                runStore("close", file::close);
             }
         };
     }

@@ -13,6 +13,7 @@ import io.garboard.console.health.Problem;
 import io.garboard.console.health.ProblemCode;
 import io.garboard.console.health.ProblemList;
 import io.garboard.console.health.SplitCheck;
+import io.garboard.console.health.StallCheck;
 import io.garboard.console.health.VolumeCheck;
 import io.garboard.console.overview.ClusterOverview;
 import io.garboard.console.overview.Facts;
@@ -74,6 +75,7 @@ final class HealthWiring implements AutoCloseable {
                 .collect(Collectors.toMap(file -> List.of(file.use(), file.kind()), TlsFile::path));
         add(new MetricCheck(name -> metrics.series(name), CLOCK, System::nanoTime, tlsFiles));
         add(new SplitCheck(() -> foreignCaller.get()));
+        add(new StallCheck(problems.memberName()));
         pollers.add(MemberThreads.system().poll("health", () -> {
             check();
             return 1_000;

@@ -2,14 +2,15 @@ package io.garboard.server.wiring;
 
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.KeptCopy;
+import io.garboard.core.task.ProcessThreads;
 import io.garboard.proxy.metrics.MetricsRegistry;
 import io.micrometer.core.instrument.Gauge;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.DirectoryIteratorException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -24,11 +25,7 @@ public final class KeptCopiesMonitor implements AutoCloseable {
     private static final int SCANS_PER_REMINDER = 720;
 
     private final DataDir dir;
-    private final ScheduledExecutorService scanner = Executors.newSingleThreadScheduledExecutor(task -> {
-        Thread thread = new Thread(task, "garboard-kept-copies");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private final ScheduledExecutorService scanner = ProcessThreads.timer("garboard-kept-copies");
 
     private volatile List<KeptCopy> copies = List.of();
     private volatile long bytes;
@@ -71,7 +68,7 @@ public final class KeptCopiesMonitor implements AutoCloseable {
                                 + " /etc/kubernetes/tmp: delete them once you have a backup",
                         kept);
             }
-        } catch (IOException e) {
+        } catch (IOException | UncheckedIOException | DirectoryIteratorException e) {
             LOG.debug("cannot list the kept copies, which may be being deleted: {}", e.toString());
         }
     }

@@ -2,6 +2,7 @@ package io.garboard.server.wiring;
 
 import com.sun.management.OperatingSystemMXBean;
 import io.garboard.core.backup.LatestRows;
+import io.garboard.core.task.ProcessThreads;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.DirectoryIteratorException;
@@ -12,6 +13,7 @@ import java.util.concurrent.TimeUnit;
 import jnr.ffi.LibraryLoader;
 import jnr.ffi.Platform;
 import jnr.ffi.types.off_t;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -39,16 +41,15 @@ final class ScratchPages implements AutoCloseable {
                 .load(Platform.getNativePlatform().getStandardCLibraryName());
     }
 
-    private final Thread thread;
+    private @Nullable Thread thread;
 
     /** Does nothing if memory holds {@code cachedBytes} beside the heap: reading the files from disk would then only slow the WAL. */
     ScratchPages(Path directory, long cachedBytes) {
-        thread = new Thread(() -> run(directory), "garboard-scratch-pages");
-        thread.setDaemon(true);
+
         if (Files.isDirectory(DESCRIPTORS)
                 && ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system
                 && system.getTotalMemorySize() - Runtime.getRuntime().maxMemory() < cachedBytes) {
-            thread.start();
+            thread = ProcessThreads.start("garboard-scratch-pages", () -> run(directory));
         }
     }
 
@@ -95,6 +96,8 @@ final class ScratchPages implements AutoCloseable {
 
     @Override
     public void close() {
-        thread.interrupt();
+        if (thread != null) {
+            thread.interrupt();
+        }
     }
 }

@@ -6,6 +6,7 @@ import io.garboard.console.health.ProblemCode;
 import io.garboard.core.member.state.RemovalListener;
 import io.garboard.core.peer.Survey;
 import io.garboard.core.peer.wire.ManagedStatus;
+import io.garboard.core.task.ProcessThreads;
 import io.garboard.lifecycle.restore.StoreBackups;
 import io.garboard.lifecycle.selfmanaged.Action;
 import io.garboard.lifecycle.selfmanaged.Reconciler;
@@ -114,9 +115,7 @@ final class SelfManagement implements AutoCloseable {
         }
         reconciler = running;
         register(started.metrics());
-        Thread thread = new Thread(() -> reconcile(running), "garboard-self-managed");
-        thread.setDaemon(true);
-        thread.start();
+        ProcessThreads.start("garboard-self-managed", () -> reconcile(running));
         return started;
     }
 

@@ -4,6 +4,7 @@ import io.garboard.client.UpstreamMember;
 import io.garboard.config.ListenUrl;
 import io.garboard.core.service.Member;
 import io.garboard.core.task.MemberThreads;
+import io.garboard.core.task.ProcessThreads;
 import io.garboard.encryption.config.EncryptionConfig;
 import io.garboard.encryption.config.KeyServiceCatalog;
 import io.garboard.etcdproxy.encryption.SharedEncryption;
@@ -22,7 +23,6 @@ import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
-import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -61,8 +61,7 @@ public final class UpstreamAssembly implements ProxyProcess.Assembly {
             upstream.awaitAnswer(Long.MAX_VALUE);
             LOG.info("the upstream is etcd {}", upstream.version());
             MetricsRegistry metrics = new MetricsRegistry();
-            ScheduledExecutorService tlsTimer =
-                    Executors.newSingleThreadScheduledExecutor(task -> new Thread(task, "garboard-upstream-tls"));
+            ScheduledExecutorService tlsTimer = ProcessThreads.timer("garboard-upstream-tls");
             parts.<AutoCloseable>add(tlsTimer::shutdownNow);
             if (config.upstream().tls() instanceof ClientTlsFiles files) {
                 files.monitor(tlsTimer, metrics.meters(), "upstream");

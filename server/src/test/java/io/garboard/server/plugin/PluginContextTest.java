@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.ServiceLoader;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -42,7 +43,9 @@ class PluginContextTest {
         StateMachineStorageProvider provider = new PluginContext(plugin)
                 .wrap(
                         StateMachineStorageProvider.class,
-                        BackendCatalog.load(null).find("sqlite"));
+                        ServiceLoader.load(StateMachineStorageProvider.class)
+                                .findFirst()
+                                .orElseThrow());
         StorageConfig config = new StorageConfig(directory, Tables.ALL, 1 << 20, Map.of());
         List<ClassLoader> seen = new ArrayList<>();
         try (StateMachineStorage storage = provider.open(config)) {

@@ -129,6 +129,8 @@ public enum EtcdError {
     /** Not etcd's: an upstream that failed without etcd's words for it. */
     UPSTREAM_FAILED(GrpcCode.INTERNAL, "garboard: the upstream failed"),
 
+    /** Not etcd's: an unexpected exception, which the log describes. */
+    INTERNAL_ERROR(GrpcCode.INTERNAL, "garboard: internal error"),
     CORRUPT(DATA_LOSS, "etcdserver: corrupt cluster"),
     REQUEST_CANCELED(CANCELLED, "etcdserver: request canceled");
 

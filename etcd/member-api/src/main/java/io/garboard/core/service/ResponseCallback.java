@@ -1,6 +1,7 @@
 package io.garboard.core.service;
 
 import io.garboard.core.error.EtcdError;
+import io.garboard.core.task.Supervisor;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -32,6 +33,16 @@ public interface ResponseCallback<T> {
      */
     default void fail(EtcdError error, String text) {
         fail(error);
+    }
+
+    /** Runs a part of this request on the calling thread, and fails the request if it throws. */
+    default void runOrFail(Runnable work) {
+        try {
+            work.run();
+        } catch (Throwable e) {
+            Supervisor.logRequestFailure(e);
+            fail(EtcdError.INTERNAL_ERROR);
+        }
     }
 
     /** Takes outcomes of another type, and passes them on as {@code form} makes them. */

@@ -30,6 +30,11 @@ public interface MemberThreads {
     /** A loop, not started yet. */
     Loop loop(String name, Loop.Body body);
 
+    /** For a loop that keeps its own queue on a {@link #background} worker. Other workers and loops have a detector already. */
+    default StallDetector stallDetector(String name) {
+        return new StallDetector(name);
+    }
+
     /** Starts a poller. Its step blocks, so a simulated member must not need one. */
     default Poller poll(String name, Poller.Step step) {
         return SystemThreads.poller(name, step, false);

@@ -1,66 +1,205 @@
 package io.garboard.core.task;
 
 import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.Queue;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * A bounded pool that keeps only as many threads as work at once. A fixed pool gives tasks to all of its threads in turn, so that
- * none of them ever ends. Thread-safe.
+ * A bounded pool that always keeps one thread, and adds more while tasks overlap. If it cannot start one, the tasks wait for
+ * those that it has. The JDK's pool would throw instead, and may or may not have queued the task by then. Thread-safe.
  */
-final class OnDemandPool extends ThreadPoolExecutor {
+final class OnDemandPool implements Worker {
+    private static final Logger LOG = LoggerFactory.getLogger(OnDemandPool.class);
 
-    private static final long IDLE_SECONDS = 10;
+    private static final long IDLE_SECONDS = 60;
 
+    private final String name;
     private final int runningMax;
     private final int waitingMax;
+    private final ThreadFactory factory;
+    private final StallDetector stalls;
+    private final ReentrantLock lock = new ReentrantLock();
+    private final Condition threadEnded = lock.newCondition();
 
-    // Guarded by this.
+    // Guarded by lock.
     private final Queue<Runnable> waiting = new ArrayDeque<>();
-    private int running;
+    /** The most recently used thread gets the next task, so that the others can end after a burst. */
+    private final Deque<Condition> idle = new ArrayDeque<>();
 
-    OnDemandPool(int runningMax, int waitingMax, ThreadFactory factory) {
-        super(0, Integer.MAX_VALUE, IDLE_SECONDS, TimeUnit.SECONDS, new SynchronousQueue<>(), factory);
+    private int threads;
+    private int unfinishedTasks;
+    private boolean retryScheduled;
+    private volatile boolean closed;
+
+    OnDemandPool(String name, int runningMax, int waitingMax, ThreadFactory factory, StallDetector stalls) {
+        this.name = name;
         this.runningMax = runningMax;
         this.waitingMax = waitingMax;
+        this.factory = factory;
+        this.stalls = stalls;
+        growNow();
     }
 
     @Override
-    public synchronized void execute(Runnable task) {
-        if (running < runningMax) {
-            super.execute(() -> drain(task));
-            running++;
-        } else if (waiting.size() < waitingMax && !isShutdown()) {
-            waiting.add(task);
-        } else {
-            throw new RejectedExecutionException("the pool is full or closed");
-        }
-    }
-
-    private void drain(Runnable first) {
-        for (Runnable task = first; task != null; task = next()) {
-            try {
-                task.run();
-            } catch (RuntimeException | Error e) {
-                // The waiting tasks need this thread.
-                Thread thread = Thread.currentThread();
-                thread.getUncaughtExceptionHandler().uncaughtException(thread, e);
+    public void execute(Runnable task) {
+        lock.lock();
+        try {
+            if (closed || unfinishedTasks - runningMax >= waitingMax) {
+                throw new RejectedExecutionException(name + " is full or closed");
             }
-            // An interrupt was meant for that task, and would close the next one's files.
-            Thread.interrupted();
+            waiting.add(task);
+            unfinishedTasks++;
+            stalls.begin();
+            if (idle.isEmpty()) {
+                grow();
+            } else {
+                idle.pop().signal();
+            }
+        } finally {
+            lock.unlock();
         }
     }
 
-    private synchronized @Nullable Runnable next() {
-        Runnable task = waiting.poll();
-        if (task == null) {
-            running--;
+    private void grow() {
+        while (!retryScheduled && threads < Math.min(runningMax, Math.max(unfinishedTasks, closed ? 0 : 1))) {
+            if (ProcessThreads.tryStart(() -> factory.newThread(this::work).start())) {
+                threads++;
+            } else {
+                // The running tasks may be blocked, even on those that wait.
+                retryScheduled = true;
+                Supervisor.reportThreadShortage(name);
+                var unused =
+                        ProcessThreads.TIMER.schedule(this::growNow, Supervisor.RETRY_MILLIS, TimeUnit.MILLISECONDS);
+            }
         }
-        return task;
+    }
+
+    private void growNow() {
+        lock.lock();
+        try {
+            retryScheduled = false;
+            grow();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private void work() {
+        Condition woken = lock.newCondition();
+        int finishedTasks = 0;
+        // No variable holds the task, so that an idle thread keeps none of its memory.
+        while (run(next(woken, finishedTasks))) {
+            finishedTasks = 1;
+        }
+    }
+
+    private boolean run(@Nullable Runnable task) {
+        if (task == null) {
+            return false;
+        }
+        // An interrupt was meant for an earlier task, and would close this one's files.
+        Thread.interrupted();
+        try {
+            task.run();
+        } catch (Throwable e) {
+            if (closed) {
+                LOG.warn("a task of {} failed after its pool was closed", name, e);
+            } else {
+                Supervisor.failed(name, e);
+            }
+        }
+        stalls.complete();
+        return true;
+    }
+
+    /** Waits for a task. Returns null if this thread is to end. */
+    private @Nullable Runnable next(Condition woken, int finishedTasks) {
+        lock.lock();
+        try {
+            unfinishedTasks -= finishedTasks;
+            boolean timedOut = false;
+            while (waiting.isEmpty()) {
+                if (closed || (timedOut && threads > 1)) {
+                    threads--;
+                    threadEnded.signalAll();
+                    return null;
+                }
+                idle.push(woken);
+                try {
+                    timedOut = !woken.await(IDLE_SECONDS, TimeUnit.SECONDS);
+                } catch (InterruptedException e) {
+                    // It was meant for the last task.
+                }
+                idle.remove(woken);
+            }
+            return waiting.remove();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    @Override
+    public void executeAfter(long delayNanos, Runnable task) {
+        var unused = ProcessThreads.TIMER.schedule(() -> due(delayNanos, task), delayNanos, TimeUnit.NANOSECONDS);
+    }
+
+    private void due(long delayNanos, Runnable task) {
+        try {
+            execute(task);
+        } catch (RejectedExecutionException e) {
+            if (!closed) {
+                executeAfter(Math.max(delayNanos, TimeUnit.MILLISECONDS.toNanos(1)), task);
+            }
+        }
+    }
+
+    @Override
+    public boolean help() {
+        return false;
+    }
+
+    @Override
+    public boolean mayBeWaitedFor() {
+        return true;
+    }
+
+    @Override
+    public boolean isClosed() {
+        return closed;
+    }
+
+    @Override
+    public void close(long patienceMillis) {
+        stalls.close();
+        boolean interrupted = false;
+        lock.lock();
+        try {
+            closed = true;
+            idle.forEach(Condition::signal);
+            long leftNanos = TimeUnit.MILLISECONDS.toNanos(patienceMillis);
+            while (leftNanos > 0 && threads + unfinishedTasks > 0) {
+                try {
+                    leftNanos = threadEnded.awaitNanos(leftNanos);
+                } catch (InterruptedException e) {
+                    interrupted = true;
+                }
+            }
+            if (patienceMillis > 0 && unfinishedTasks > 0) {
+                LOG.warn("{} is still busy {} ms after it was closed", name, patienceMillis);
+            }
+        } finally {
+            lock.unlock();
+        }
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
     }
 }

@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
 /** A {@link Poller} that has a thread only during a step. Its pool must be unbounded, so that a hung step holds up no other. */
 final class PooledPoller implements Poller {
     private static final Logger LOG = LoggerFactory.getLogger(PooledPoller.class);
-    private static final long RETRY_MILLIS = 1_000;
+
     private static final long CLOSE_MILLIS = 10_000;
 
     private final String name;
@@ -40,14 +40,8 @@ final class PooledPoller implements Poller {
         woken = true;
         if (paused && !closed) {
             pause.cancel(false);
-            try {
-                pool.execute(this::run);
-                paused = false;
-            } catch (OutOfMemoryError e) {
-                // The limit on processes may be reached only for a moment.
-                LOG.error("cannot start a thread for {}, retrying: {}", name, e.getMessage());
-                pause = timer.schedule(this::wake, RETRY_MILLIS, TimeUnit.MILLISECONDS);
-            }
+            pool.execute(this::run);
+            paused = false;
         }
     }
 
@@ -58,8 +52,8 @@ final class PooledPoller implements Poller {
                     return;
                 }
             }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+        } catch (Throwable e) {
+            failed(e);
         } finally {
             end();
         }
@@ -68,9 +62,20 @@ final class PooledPoller implements Poller {
     private long step() throws InterruptedException {
         try {
             return step.run();
-        } catch (RuntimeException e) {
-            LOG.error("{} failed, retrying", name, e);
-            return RETRY_MILLIS;
+        } catch (RuntimeException | Error e) {
+            if (!Supervisor.isThreadShortage(e)) {
+                throw e;
+            }
+            Supervisor.reportThreadShortage(name);
+            return Supervisor.RETRY_MILLIS;
+        }
+    }
+
+    private synchronized void failed(Throwable cause) {
+        if (closed) {
+            LOG.debug("{} was interrupted by its close", name, cause);
+        } else {
+            Supervisor.failed(name, cause);
         }
     }
 

@@ -2,78 +2,41 @@ package io.garboard.core.task;
 
 import io.garboard.core.task.Loop.Body;
 import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.ThreadFactory;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import org.jspecify.annotations.Nullable;
 
-/** Threads of the Java virtual machine, daemons all of them. A worker's are there only while it has something to do. */
+/** A member's threads in production. */
 final class SystemThreads implements MemberThreads {
-
-    private static final Logger LOG = LoggerFactory.getLogger(SystemThreads.class);
-    private static final long IDLE_SECONDS = 60;
 
     /** Two steps that ask for the same moment differ by less than this. */
     private static final long TIMER_SLACK_NANOS = 200_000;
 
-    /** Hands tasks to their workers when their time has come; does nothing else. */
-    private static final ScheduledThreadPoolExecutor TIMER = timer();
-
-    private static final Executor POLLERS = unbounded(named("poller", Thread.NORM_PRIORITY));
-    private static final Executor BACKGROUND_POLLERS = unbounded(named("background", Thread.MIN_PRIORITY));
+    private static final Executor BACKGROUND_POLLERS = backgroundPool("background", Integer.MAX_VALUE, 0);
 
     @Override
     public Worker worker(String name, int threads, int waitingMax) {
-        ThreadFactory factory = named(name, Thread.NORM_PRIORITY);
-        return new PoolWorker(
-                name, threads == 1 ? single(waitingMax, factory) : new OnDemandPool(threads, waitingMax, factory));
+        return new OnDemandPool(
+                name, threads, waitingMax, ProcessThreads.factory(name, Thread.NORM_PRIORITY), stallDetector(name));
     }
 
     @Override
     public Worker background(String name, int waitingMax) {
-        return new PoolWorker(name, single(waitingMax, named(name, Thread.MIN_PRIORITY)));
+        return backgroundPool(name, 1, waitingMax);
+    }
+
+    /** Its stalls are not reported, since a healthy task such as a defragmentation can take any time. */
+    private static Worker backgroundPool(String name, int threads, int waitingMax) {
+        return new OnDemandPool(
+                name, threads, waitingMax, ProcessThreads.factory(name, Thread.MIN_PRIORITY), new StallDetector(name));
     }
 
     static Poller poller(String name, Poller.Step step, boolean inBackground) {
-        Poller poller = new PooledPoller(name, step, inBackground ? BACKGROUND_POLLERS : POLLERS, TIMER);
+        Poller poller = new PooledPoller(
+                name, step, inBackground ? BACKGROUND_POLLERS : ProcessThreads.shared(), ProcessThreads.TIMER);
         poller.wake();
         return poller;
-    }
-
-    private static ScheduledThreadPoolExecutor timer() {
-        var timer = new ScheduledThreadPoolExecutor(1, named("task-timer", Thread.NORM_PRIORITY));
-        timer.setKeepAliveTime(IDLE_SECONDS, TimeUnit.SECONDS);
-        timer.allowCoreThreadTimeOut(true);
-        timer.setRemoveOnCancelPolicy(true);
-        return timer;
-    }
-
-    private static Executor unbounded(ThreadFactory factory) {
-        return new OnDemandPool(Integer.MAX_VALUE, 0, factory);
-    }
-
-    private static ThreadPoolExecutor single(int waitingMax, ThreadFactory factory) {
-        var pool = new ThreadPoolExecutor(
-                1, 1, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(waitingMax), factory);
-        pool.allowCoreThreadTimeOut(true);
-        return pool;
-    }
-
-    /** A new thread would have the priority of the one that makes it. */
-    @SuppressWarnings("ThreadPriorityCheck") // nothing relies on it
-    private static ThreadFactory named(String name, int priority) {
-        return task -> {
-            Thread thread = daemon(task, name);
-            thread.setPriority(priority);
-            return thread;
-        };
     }
 
     @Override
@@ -81,85 +44,9 @@ final class SystemThreads implements MemberThreads {
         return new ThreadLoop(name, body);
     }
 
-    private static Thread daemon(Runnable task, String name) {
-        Thread thread = new Thread(task, name);
-        thread.setDaemon(true);
-        return thread;
-    }
-
-    /** A worker on a pool of threads. */
-    private static final class PoolWorker implements Worker {
-
-        private final String name;
-        private final ThreadPoolExecutor pool;
-
-        PoolWorker(String name, ThreadPoolExecutor pool) {
-            this.name = name;
-            this.pool = pool;
-        }
-
-        @Override
-        public void execute(Runnable task) {
-            pool.execute(() -> run(task));
-        }
-
-        private void run(Runnable task) {
-            try {
-                task.run();
-            } catch (RuntimeException e) {
-                LOG.error("a task of {} failed", name, e);
-            }
-        }
-
-        @Override
-        public void executeAfter(long delayNanos, Runnable task) {
-            var unused = TIMER.schedule(() -> due(delayNanos, task), delayNanos, TimeUnit.NANOSECONDS);
-        }
-
-        private void due(long delayNanos, Runnable task) {
-            try {
-                execute(task);
-            } catch (RejectedExecutionException e) {
-                if (!isClosed()) {
-                    executeAfter(Math.max(delayNanos, TimeUnit.MILLISECONDS.toNanos(1)), task);
-                }
-            }
-        }
-
-        @Override
-        public boolean help() {
-            return false;
-        }
-
-        @Override
-        public boolean mayBeWaitedFor() {
-            return true;
-        }
-
-        @Override
-        public boolean isClosed() {
-            return pool.isShutdown();
-        }
-
-        @Override
-        public void close(long patienceMillis) {
-            pool.shutdown();
-            long startNanos = System.nanoTime();
-            long leftNanos = TimeUnit.MILLISECONDS.toNanos(patienceMillis);
-            boolean interrupted = false;
-            while (leftNanos > 0 && !pool.isTerminated()) {
-                try {
-                    // Whether it ended is asked above.
-                    var unused = pool.awaitTermination(leftNanos, TimeUnit.NANOSECONDS);
-                } catch (InterruptedException e) {
-                    interrupted = true;
-                }
-                leftNanos = TimeUnit.MILLISECONDS.toNanos(patienceMillis) - (System.nanoTime() - startNanos);
-            }
-            if (interrupted) {
-                Thread.currentThread().interrupt();
-            }
-        }
+    @Override
+    public StallDetector stallDetector(String name) {
+        return new StallDetector(name).register();
     }
 
     /** A loop on a thread of its own, which sleeps while there is nothing to do. */
@@ -173,7 +60,10 @@ final class SystemThreads implements MemberThreads {
         }
 
         private final Body body;
-        private final Thread thread;
+        private final String name;
+        private final StallDetector stalls;
+        private volatile @Nullable Thread thread;
+        private volatile boolean failed;
         private final AtomicReference<State> state = new AtomicReference<>(State.WOKEN);
         private volatile boolean closing;
 
@@ -187,12 +77,14 @@ final class SystemThreads implements MemberThreads {
 
         ThreadLoop(String name, Body body) {
             this.body = body;
-            this.thread = daemon(this::run, name);
+            this.name = name;
+            this.stalls = new StallDetector(name);
         }
 
         @Override
         public void start() {
-            thread.start();
+            stalls.register();
+            thread = ProcessThreads.start(name, this::run);
         }
 
         @Override
@@ -211,7 +103,7 @@ final class SystemThreads implements MemberThreads {
             }
             boolean oversleeps = true;
             try {
-                oversleeps = body.step() < sleepNanos - (System.nanoTime() - sleptAtNanos) - TIMER_SLACK_NANOS;
+                oversleeps = step() < sleepNanos - (System.nanoTime() - sleptAtNanos) - TIMER_SLACK_NANOS;
             } finally {
                 turn.release();
                 if (oversleeps) {
@@ -220,12 +112,28 @@ final class SystemThreads implements MemberThreads {
             }
         }
 
+        /** A failure belongs to the loop, also when a request's thread takes the step. */
+        private long step() {
+            stalls.begin();
+            try {
+                return failed ? Long.MAX_VALUE : body.step();
+            } catch (Throwable e) {
+                failed = true;
+                Supervisor.failed(name, e);
+                return Long.MAX_VALUE;
+            } finally {
+                stalls.complete();
+            }
+        }
+
         private void run() {
+            // It may sleep before start() has returned.
+            thread = Thread.currentThread();
             while (true) {
                 // First: a caller that finds it WOKEN relies on the step that follows.
                 state.set(State.WORKING);
                 boolean last = closing;
-                long waitNanos = body.step();
+                long waitNanos = step();
                 if (last) {
                     return;
                 }
@@ -244,9 +152,11 @@ final class SystemThreads implements MemberThreads {
             closing = true;
             wake();
             boolean interrupted = false;
-            while (thread.isAlive()) {
+            stalls.close();
+            Thread started = thread;
+            while (started != null && started.isAlive()) {
                 try {
-                    thread.join();
+                    started.join();
                 } catch (InterruptedException e) {
                     interrupted = true;
                 }

@@ -3,7 +3,7 @@ package io.garboard.core.task;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
-/** Runs tasks. Any thread may give it one. A task that throws ends nothing but itself. */
+/** Runs tasks. Any thread may give it one. A task that throws halts the process: see {@link Supervisor}. */
 public interface Worker extends Executor {
 
     /**

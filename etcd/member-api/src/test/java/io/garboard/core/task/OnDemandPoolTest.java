@@ -9,9 +9,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -20,16 +21,62 @@ final class OnDemandPoolTest {
 
     private final Semaphore started = new Semaphore(0);
     private final Semaphore go = new Semaphore(0);
+    private volatile boolean shortage;
     private final List<Throwable> uncaught = new CopyOnWriteArrayList<>();
     private final List<Thread> threads = new CopyOnWriteArrayList<>();
 
     private OnDemandPool pool(int runningMax, int waitingMax) {
-        return new OnDemandPool(runningMax, waitingMax, task -> {
-            Thread thread = new Thread(task);
-            thread.setUncaughtExceptionHandler((unused, e) -> uncaught.add(e));
-            threads.add(thread);
-            return thread;
-        });
+        return new OnDemandPool(
+                "test",
+                runningMax,
+                waitingMax,
+                task -> {
+                    if (shortage) {
+                        throw new OutOfMemoryError("unable to create native thread");
+                    }
+                    Thread thread = new Thread(task);
+                    threads.add(thread);
+                    return thread;
+                },
+                new StallDetector("test"));
+    }
+
+    @BeforeEach
+    void supervise() {
+        Supervisor.install((reason, cause) -> uncaught.add(cause));
+    }
+
+    @AfterEach
+    void uninstall() {
+        Supervisor.uninstall();
+    }
+
+    @Test
+    void duringAShortageTasksRunOnTheThreadThatExists() throws InterruptedException {
+        OnDemandPool pool = pool(8, 0);
+        shortage = true;
+        pool.execute(this::block);
+        pool.execute(this::block);
+        go.release(2);
+
+        started.acquire(2);
+        close(pool);
+        assertThat(threads).hasSize(1);
+        assertThat(uncaught).isEmpty();
+    }
+
+    @Test
+    void tasksThatWaitForAThreadStartOnceTheShortageEnds() throws InterruptedException {
+        shortage = true;
+        OnDemandPool pool = pool(8, 0);
+        pool.execute(this::block);
+        pool.execute(this::block);
+        shortage = false;
+
+        started.acquire(2);
+        go.release(2);
+        close(pool);
+        assertThat(threads).hasSize(2);
     }
 
     private void block() {
@@ -37,9 +84,8 @@ final class OnDemandPoolTest {
         go.acquireUninterruptibly();
     }
 
-    private static void close(OnDemandPool pool) throws InterruptedException {
-        pool.shutdown();
-        assertThat(pool.awaitTermination(1, TimeUnit.DAYS)).isTrue();
+    private static void close(OnDemandPool pool) {
+        pool.close(Long.MAX_VALUE);
     }
 
     @Test
@@ -56,7 +102,7 @@ final class OnDemandPoolTest {
         assertThat(threads).hasSize(3);
         assertThat(ran).hasValue(0);
 
-        pool.shutdown();
+        pool.close(0);
         go.release(3);
         close(pool);
         assertThat(ran).hasValue(2);
@@ -89,7 +135,7 @@ final class OnDemandPoolTest {
 
     @Test
     void neitherAnErrorNorAnInterruptReachesTheNextTask() throws InterruptedException {
-        OnDemandPool pool = pool(1, 1);
+        OnDemandPool pool = pool(1, 2);
         AtomicBoolean interrupted = new AtomicBoolean(true);
         pool.execute(() -> {
             block();
@@ -97,7 +143,9 @@ final class OnDemandPoolTest {
             throw new LinkageError("expected");
         });
         pool.execute(() -> interrupted.set(Thread.currentThread().isInterrupted()));
+        pool.execute(started::release);
         go.release();
+        started.acquire(2);
         close(pool);
         assertThat(interrupted).isFalse();
         assertThat(uncaught).singleElement().isInstanceOf(LinkageError.class);

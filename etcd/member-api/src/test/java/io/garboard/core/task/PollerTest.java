@@ -7,7 +7,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
@@ -21,12 +20,12 @@ class PollerTest {
     private final Semaphore steps = new Semaphore(0);
 
     @Test
-    void wakeEndsThePauseAlsoAfterAFailure() throws InterruptedException {
+    void wakeEndsThePauseAlsoAfterAThreadShortage() throws InterruptedException {
         AtomicInteger count = new AtomicInteger();
         try (Poller poller = MemberThreads.system().poll("test", () -> {
             steps.release();
             if (count.incrementAndGet() == 2) {
-                throw new IllegalStateException("expected");
+                throw new OutOfMemoryError("unable to create native thread");
             }
             return Long.MAX_VALUE;
         })) {
@@ -99,12 +98,17 @@ class PollerTest {
     @Test
     void aStepThatGetsNoThreadIsTriedAgain() throws InterruptedException {
         AtomicInteger attempts = new AtomicInteger();
-        Executor pool = task -> {
-            if (attempts.incrementAndGet() == 1) {
-                throw new OutOfMemoryError("unable to create native thread");
-            }
-            new Thread(task).start();
-        };
+        Worker pool = new OnDemandPool(
+                "test",
+                1,
+                0,
+                task -> {
+                    if (attempts.incrementAndGet() == 1) {
+                        throw new OutOfMemoryError("unable to create native thread");
+                    }
+                    return new Thread(task);
+                },
+                new StallDetector("test"));
         ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
         Poller.Step step = () -> {
             steps.release();
@@ -115,6 +119,7 @@ class PollerTest {
             steps.acquire();
         } finally {
             timer.shutdownNow();
+            pool.close(0);
         }
         assertThat(attempts).hasValue(2);
     }

@@ -59,7 +59,7 @@ class SystemThreadsTest {
     }
 
     @Test
-    void aDelayedTaskRunsAndOneThatThrowsEndsNothing() throws Exception {
+    void aDelayedTaskRunsAfterOneThatThrows() throws Exception {
         Worker worker = threads.worker("later", 1, 10);
         CountDownLatch ran = new CountDownLatch(1);
         worker.execute(() -> {

@@ -45,6 +45,11 @@ public enum ProblemCode {
             5,
             "troubleshooting.md#requests-fail",
             "Check this member's connection to the leader, its disk and its CPU limit."),
+    LOOP_STALLED(
+            Severity.URGENT,
+            0,
+            "troubleshooting.md#a-loop-is-stalled",
+            "Check the member's disk and CPU limit. If they are healthy, take a thread dump with kill -QUIT, and restart the member."),
     CLIENTS_REJECTED(Severity.URGENT, 0, "troubleshooting.md#requests-fail", "Correct what the error names."),
     NOSPACE_ALARM(
             Severity.URGENT,

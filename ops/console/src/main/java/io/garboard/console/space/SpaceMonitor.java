@@ -8,6 +8,7 @@ import io.garboard.core.service.KubernetesPrefixes;
 import io.garboard.core.service.MemberMetric;
 import io.garboard.core.service.MemberMetrics;
 import io.garboard.core.service.WriteRefusal;
+import io.garboard.core.task.Supervisor;
 import io.garboard.etcd.wire.RangeResponse;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -149,6 +150,8 @@ public final class SpaceMonitor {
             next = count(true);
         } catch (IOException e) {
             LOG.warn("storage usage scan failed: {}", e.getMessage());
+        } catch (RuntimeException | Error e) {
+            Supervisor.logRequestFailure(e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {

@@ -9,6 +9,8 @@ import io.garboard.core.storage.ChecksummedStorage;
 import io.garboard.core.storage.EngineLoader;
 import io.garboard.core.storage.LocalRows;
 import io.garboard.core.storage.Tables;
+import io.garboard.core.task.ProcessThreads;
+import io.garboard.core.task.Worker;
 import io.garboard.core.wal.WriteAheadLog;
 import io.garboard.spi.storage.ReadView;
 import io.garboard.spi.storage.RowCursor;
@@ -18,8 +20,6 @@ import io.garboard.spi.storage.Table;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -98,7 +98,7 @@ public final class EngineConversion {
     }
 
     private static long copy(ReadView source, StateMachineStorage target, long totalBytes) throws StorageException {
-        ExecutorService commits = Executors.newSingleThreadExecutor();
+        Worker commits = ProcessThreads.pool("backend-load", 1);
         EngineLoader loader = new EngineLoader(target, commits);
         long done = 0;
         try {
@@ -117,7 +117,7 @@ public final class EngineConversion {
             throw e.failure();
         } finally {
             loader.abandon();
-            commits.shutdown();
+            commits.close(0);
         }
     }
 

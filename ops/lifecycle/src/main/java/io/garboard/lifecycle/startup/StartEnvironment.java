@@ -1,6 +1,7 @@
 package io.garboard.lifecycle.startup;
 
 import io.garboard.core.datadir.DataDir;
+import io.garboard.core.task.ProcessThreads;
 import io.garboard.core.wal.WalEnvironment;
 import java.security.SecureRandom;
 import java.time.InstantSource;
@@ -19,11 +20,8 @@ public record StartEnvironment(
         LongSupplier nanoClock, InstantSource clock, RandomGenerator random, Executor background) {
 
     public static StartEnvironment system() {
-        return new StartEnvironment(System::nanoTime, InstantSource.system(), new SecureRandom(), task -> {
-            Thread thread = new Thread(task, "garboard-backup-check");
-            thread.setDaemon(true);
-            thread.start();
-        });
+        return new StartEnvironment(
+                System::nanoTime, InstantSource.system(), new SecureRandom(), ProcessThreads.shared());
     }
 
     public WalEnvironment wal(DataDir dir) {

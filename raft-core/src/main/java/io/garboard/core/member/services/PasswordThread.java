@@ -49,7 +49,7 @@ final class PasswordThread implements AutoCloseable {
     private void runNext() {
         Waiting next = queue.poll();
         if (next != null) {
-            next.run.run();
+            next.callback.runOrFail(next.run);
         }
     }
 

@@ -7,8 +7,10 @@ import io.garboard.core.node.FaultHandler;
 import io.garboard.core.service.Caller;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
+import io.garboard.core.storage.UncheckedBackendFailure;
 import io.garboard.core.task.FairQueue;
 import io.garboard.core.task.MemberThreads;
+import io.garboard.core.task.Supervisor;
 import io.garboard.core.task.Worker;
 import io.garboard.spi.storage.StorageException;
 import io.garboard.spi.storage.StorageException.Kind;
@@ -74,13 +76,13 @@ final class ReadThreads implements AutoCloseable {
         if (isLong) {
             execute(context.caller(), callback, () -> readNow(context, true, read, callback));
         } else if (context.isInternal()) {
-            readNow(context, false, read, callback);
+            callback.runOrFail(() -> readNow(context, false, read, callback));
         } else if (slowShare <= SLOW_SHARE_MAX) {
             // A read index completes on the apply loop.
             callback.execute(() -> readNow(context, false, read, callback));
         } else {
             try {
-                shortReads.execute(() -> readNow(context, false, read, callback));
+                shortReads.execute(() -> callback.runOrFail(() -> readNow(context, false, read, callback)));
             } catch (RejectedExecutionException e) {
                 callback.fail(shortReads.isClosed() ? EtcdError.STOPPED : EtcdError.TOO_MANY_REQUESTS);
             }
@@ -126,7 +128,7 @@ final class ReadThreads implements AutoCloseable {
     private void runNext() {
         Waiting next = queue.poll();
         if (next != null) {
-            next.run.run();
+            next.callback.runOrFail(next.run);
         }
     }
 
@@ -156,11 +158,14 @@ final class ReadThreads implements AutoCloseable {
         }
     }
 
-    /** A transient engine error fails only the request; any other halts the member. */
+    /** A transient error or an unchecked exception of the backend fails only the request. Any other failure halts the member. */
     void failed(StorageException failure, ResponseCallback<?> callback) {
         if (failure.kind() == Kind.TRANSIENT) {
             LOG.warn("the backend refused a read: {}", failure.getMessage());
             callback.fail(EtcdError.TOO_MANY_REQUESTS);
+        } else if (failure.getCause() instanceof UncheckedBackendFailure unchecked) {
+            Supervisor.logRequestFailure(unchecked.thrown());
+            callback.fail(EtcdError.INTERNAL_ERROR);
         } else {
             callback.fail(EtcdError.STOPPED);
             faults.halt("the backend failed in a read: " + failure.getMessage(), failure);

@@ -4,6 +4,7 @@ import io.garboard.core.member.state.Scheduler;
 import io.garboard.core.quota.DefragPolicy;
 import io.garboard.core.service.ResponseCallback;
 import io.garboard.core.storage.BufferedStorage;
+import io.garboard.core.storage.UncheckedBackendFailure;
 import io.garboard.spi.storage.StorageException;
 
 /** Defragments when the {@link DefragPolicy} says so and it is this member's turn. Confined to the scheduler. */
@@ -28,6 +29,7 @@ final class AutoDefrag {
         try {
             action = policy.observe(scheduler.nanoTime(), storage.size(), storage.usedBytes());
         } catch (StorageException e) {
+            UncheckedBackendFailure.rethrow(e);
             // The next commit reports an engine that has failed.
             return;
         }

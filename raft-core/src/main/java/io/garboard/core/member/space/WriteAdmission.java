@@ -170,7 +170,12 @@ public final class WriteAdmission {
             this.callback = callback;
         }
 
+        /** A retry runs on a thread that serves others too. */
         void admit() {
+            callback.runOrFail(this::decide);
+        }
+
+        private void decide() {
             // Read these first: a write leaves the in-flight counters only after it shows in the usage.
             long storageAhead = storageInFlight.get();
             long heapAhead = heapInFlight.get();

@@ -3,13 +3,10 @@ package io.garboard.core.member.state;
 import io.garboard.core.task.Worker;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Runs a member's timed tasks one at a time, so none may block for long. Any thread. */
 public final class Scheduler implements AutoCloseable {
 
-    private static final Logger LOG = LoggerFactory.getLogger(Scheduler.class);
     private static final long CLOSE_MILLIS = 5_000;
 
     private final Worker worker;
@@ -26,24 +23,15 @@ public final class Scheduler implements AutoCloseable {
 
     /** Runs a task once, unless the member is closed before. */
     public void after(long delayMillis, Runnable task) {
-        worker.executeAfter(TimeUnit.MILLISECONDS.toNanos(delayMillis), () -> guarded(task));
+        worker.executeAfter(TimeUnit.MILLISECONDS.toNanos(delayMillis), task);
     }
 
     /** Repeats a task with a fixed delay between runs. */
     public void every(long periodMillis, Runnable task) {
         worker.executeAfter(TimeUnit.MILLISECONDS.toNanos(periodMillis), () -> {
-            guarded(task);
+            task.run();
             every(periodMillis, task);
         });
-    }
-
-    /** A periodic task that throws would never run again. */
-    private static void guarded(Runnable task) {
-        try {
-            task.run();
-        } catch (RuntimeException e) {
-            LOG.error("a periodic task failed and will run again", e);
-        }
     }
 
     @Override

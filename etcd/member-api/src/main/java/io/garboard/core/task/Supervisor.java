@@ -1,0 +1,143 @@
+package io.garboard.core.task;
+
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The rule for unexpected failures in a member or a proxy. The process works, stops, or reports what is wrong:
+ *
+ * <ol>
+ *   <li>If a thread cannot be started, its work waits. A shortage can hit every node at once, so it halts none.
+ *   <li>If a request throws before it reaches the log, only that request fails: {@code ResponseCallback.runOrFail}.
+ *   <li>If a backup store or key service throws, the SPI's boundary turns that into an outage, which is reported and retried.
+ *       Their own threads are {@linkplain #setEssential not essential}.
+ *   <li>Anything else that ends a loop, a poller or a task halts the process: {@link #failed}.
+ *   <li>A loop that has work and completes none of it is reported by its {@link StallDetector}.
+ * </ol>
+ *
+ * <p>Thread-safe.
+ */
+public final class Supervisor {
+    private static final Logger LOG = LoggerFactory.getLogger(Supervisor.class);
+
+    static final long RETRY_MILLIS = 1_000;
+
+    private static final long WARN_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final int CAUSES_MAX = 16;
+
+    /** Inherited by the threads that a library or a backend starts. Unset in those of a Java agent. */
+    private static final ThreadLocal<Boolean> ESSENTIAL = new InheritableThreadLocal<>();
+
+    private static volatile @Nullable BiConsumer<String, Throwable> halt;
+
+    /** Guarded by the class. */
+    private static long nextWarningNanos = System.nanoTime();
+
+    private Supervisor() {}
+
+    /** From now on a failure goes to {@code handler}, with a reason. Until then, as in a command, it is only logged. */
+    public static void install(BiConsumer<String, Throwable> handler) {
+        halt = handler;
+        setEssential(true);
+        Thread.setDefaultUncaughtExceptionHandler(Supervisor::uncaught);
+        ProcessThreads.prestart();
+    }
+
+    /** Failures are only logged again. A stopping process closes parts that other threads still use. */
+    public static void uninstall() {
+        halt = null;
+    }
+
+    /** Sets whether an uncaught throwable in this thread, or in one that it starts, halts the process. Returns the old setting. */
+    public static boolean setEssential(boolean essential) {
+        boolean before = isEssential();
+        ESSENTIAL.set(essential);
+        return before;
+    }
+
+    private static boolean isEssential() {
+        return Boolean.TRUE.equals(ESSENTIAL.get());
+    }
+
+    private static void uncaught(Thread thread, Throwable cause) {
+        if (isEssential() && !isThreadShortage(cause)) {
+            failed(thread.getName(), cause);
+        } else {
+            LOG.error("thread {} failed", thread.getName(), withoutMessage(cause));
+        }
+    }
+
+    /** Halts the process, because a loop, a poller or a task has ended with {@code cause}. */
+    public static void failed(String name, Throwable cause) {
+        BiConsumer<String, Throwable> handler = halt;
+        if (handler == null) {
+            LOG.error("unexpected failure in {}", name, cause);
+        } else {
+            handler.accept("unexpected failure in " + name, cause);
+        }
+    }
+
+    /** Wraps a task for an executor that would swallow its failure. */
+    public static Runnable supervised(String name, Runnable task) {
+        return () -> {
+            try {
+                task.run();
+            } catch (Throwable e) {
+                failed(name, e);
+            }
+        };
+    }
+
+    /** Logs a throwable for which a request fails. */
+    public static void logRequestFailure(Throwable cause) {
+        LOG.error(
+                "unexpected failure while serving a request: {}",
+                cause.getClass().getName(),
+                withoutMessage(cause));
+    }
+
+    /** A copy with only the type's name and the stack trace, since the message could contain a value or a key. */
+    public static Throwable withoutMessage(Throwable cause) {
+        Throwable copy = new Throwable(cause.getClass().getName());
+        copy.setStackTrace(cause.getStackTrace());
+        return copy;
+    }
+
+    /** Whether this failure, or one of its causes, is the JVM's error for a thread that cannot be started. */
+    public static boolean isThreadShortage(Throwable failure) {
+        Throwable cause = failure;
+        for (int depth = 0; cause != null && depth < CAUSES_MAX; depth++, cause = cause.getCause()) {
+            if (cause instanceof OutOfMemoryError
+                    && String.valueOf(cause.getMessage()).contains("native thread")) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Reports a thread shortage, and sleeps until the next attempt is due. Keeps the interrupt flag. */
+    public static void pauseForThread(String name) {
+        reportThreadShortage(name);
+        boolean interrupted = Thread.interrupted();
+        try {
+            Thread.sleep(RETRY_MILLIS);
+        } catch (InterruptedException e) {
+            interrupted = true;
+        }
+        if (interrupted) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    static synchronized void reportThreadShortage(String name) {
+        if (System.nanoTime() - nextWarningNanos >= 0) {
+            nextWarningNanos = System.nanoTime() + WARN_INTERVAL_NANOS;
+            LOG.warn(
+                    "cannot start a thread for {}, so its work waits: check the limits on process IDs and memory",
+                    name);
+        }
+    }
+}
