@@ -25,7 +25,7 @@ final class JsonText {
         void write(JsonGenerator json) throws IOException;
     }
 
-    private static final JsonFactory JSON = new JsonFactory();
+    private static final JsonFactory JSON = new JsonFactory().setRootValueSeparator(null);
     private static final int PIECE_BYTES_MAX = 1 << 20;
 
     private final ByteBufAllocator allocator;

@@ -80,6 +80,7 @@ final class Http1Guard extends ChannelDuplexHandler {
                 // An answer may go on for days, and there are no pings: only the system can tell if the client is gone.
                 ctx.channel().config().setOption(ChannelOption.SO_KEEPALIVE, true);
                 ctx.pipeline().addAfter(http1.name(), null, new Http1Guard(connection));
+                ctx.pipeline().addAfter(http1.name(), null, new JsonLineChunks());
             }
             ctx.fireChannelRead(bytes);
             ctx.pipeline().remove(this);
