@@ -157,7 +157,7 @@ final class Listeners {
         }
         ServerBuilder builder = Server.builder()
                 .workerGroup((connections.equals(observers) ? probeLoop : eventLoops).group(), false)
-                .bossGroupFactory(EventLoops::acceptor)
+                .bossGroupFactory(name -> EventLoops.acceptor(name, connections::addListeningSocket))
                 // The library's own meters are not wanted: etcd's take their place.
                 .meterRegistry(new CompositeMeterRegistry())
                 .errorHandler(new ErrorPages());

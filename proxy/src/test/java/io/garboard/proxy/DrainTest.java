@@ -2,6 +2,7 @@ package io.garboard.proxy;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.ByteString;
@@ -10,6 +11,7 @@ import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.etcd.rpc.PutResponse;
 import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.etcd.wire.WatchResponse;
+import java.net.ConnectException;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
@@ -83,6 +85,29 @@ final class DrainTest {
 
             assertThat(client.decode(frame).get("grpc-status")).hasToString("0");
             assertThat(bytes).isGreaterThan(12_000_000);
+            assertThat(stopped.get(90, SECONDS)).isTrue();
+        }
+    }
+
+    /** nginx repeats a write on another member only if the connection is refused. Stream 1 keeps the member from stopping. */
+    @Test
+    void aStoppingMemberRefusesNewConnectionsAndServesAcceptedOnes() throws Exception {
+        try (RunningProxy proxy = new RunningProxy();
+                RawHttp1 accepted = new RawHttp1(proxy.url().port());
+                RawHttp2 client = new RawHttp2(proxy.url().port())) {
+            client.call(1, "/etcdserverpb.KV/Put");
+            client.ping();
+            client.flush();
+            client.readUntil(RawHttp2.PING);
+
+            FutureTask<Boolean> stopped = stop(proxy);
+            client.readUntil(RawHttp2.GOAWAY);
+
+            assertThatThrownBy(() -> new RawHttp1(proxy.url().port()).close()).isInstanceOf(ConnectException.class);
+            accepted.send("POST /v3/kv/put HTTP/1.1\r\nHost: a\r\nContent-Length: 14\r\n\r\n{\"key\":\"aw==\"}");
+            assertThat(accepted.readStatus()).isEqualTo("200");
+            client.message(1, PUT.toByteArray(), true);
+            client.flush();
             assertThat(stopped.get(90, SECONDS)).isTrue();
         }
     }

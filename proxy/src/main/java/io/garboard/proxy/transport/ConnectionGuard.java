@@ -243,13 +243,11 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
         channel.eventLoop().execute(() -> close());
     }
 
-    /** Tells an HTTP/2 client to start no more calls here. A connection that is still in its handshakes is closed. */
+    /** Tells an HTTP/2 client to start no more calls here. */
     void goAway() {
         channel.eventLoop().execute(() -> {
             if (goAway != null && !closing) {
                 goAway.announce();
-            } else if (!established) {
-                close();
             }
         });
     }
@@ -261,7 +259,7 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
     /** After {@link #goAway()}: whether a call may still be on its way. */
     boolean expectsCalls() {
         GoAway sent = goAway;
-        return sent != null && !sent.isFinal();
+        return sent == null ? !established : !sent.isFinal();
     }
 
     /** Whether a call is open. It stays so until its response has reached the socket. */
@@ -311,8 +309,9 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
 
     /** So many requests of HTTP/1.1 are open now. */
     void http1Requests(int open) {
-        established = true;
+        // In this order, so that a stop sees the first request as either expected or open.
         http1Requests = open;
+        established = true;
     }
 
     @Override
@@ -340,6 +339,10 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
             Http2ConnectionHandler http2 = ctx.pipeline().get(Http2ConnectionHandler.class);
             if (http2 != null) {
                 fit(ctx, http2);
+                if (isStopping()) {
+                    // The connection was still in its handshakes when the others were told.
+                    goAway();
+                }
             } else {
                 // An answer to a request of HTTP/1.1.
                 established = true;

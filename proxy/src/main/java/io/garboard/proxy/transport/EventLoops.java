@@ -9,6 +9,8 @@ import io.garboard.core.task.ProcessThreads;
 import io.garboard.core.task.StallDetector;
 import io.garboard.core.task.Supervisor;
 import io.garboard.proxy.ConnectionLimits;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.IoEventLoop;
 import io.netty.channel.IoEventLoopGroup;
@@ -22,6 +24,7 @@ import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.RejectedExecutionHandlers;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadFactory;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The threads that serve connections, and those that accept them. */
@@ -61,10 +64,15 @@ public final class EventLoops {
 
     /** One thread that accepts connections, and ends at once when its listener is closed. */
     public static EventLoopGroup acceptor(String name) {
+        return acceptor(name, socket -> {});
+    }
+
+    /** Also passes on the listening socket, which Armeria does not expose. */
+    public static EventLoopGroup acceptor(String name, Consumer<Channel> sockets) {
         IoHandlerFactory handlers = handlers();
         EventLoopGroup group = handlers == null
                 ? EventLoopGroups.newEventLoopGroup(1, name, true)
-                : new Acceptor(ThreadFactories.newThreadFactory(name, true), handlers);
+                : new Acceptor(ThreadFactories.newThreadFactory(name, true), handlers, sockets);
         supervise(group, name);
         return group;
     }
@@ -109,8 +117,18 @@ public final class EventLoops {
 
     /** The HTTP library ends it without arguments, for which the default is to wait two seconds for more to do. */
     private static final class Acceptor extends MultiThreadIoEventLoopGroup {
-        Acceptor(ThreadFactory threads, IoHandlerFactory handlers) {
+        private final Consumer<Channel> sockets;
+
+        Acceptor(ThreadFactory threads, IoHandlerFactory handlers, Consumer<Channel> sockets) {
             super(1, threads, handlers);
+            this.sockets = sockets;
+        }
+
+        @Override
+        @SuppressWarnings("deprecation") // Netty's ServerBootstrap calls this overload.
+        public ChannelFuture register(Channel socket) {
+            sockets.accept(socket);
+            return super.register(socket);
         }
 
         @Override

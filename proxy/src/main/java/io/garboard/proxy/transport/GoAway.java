@@ -30,6 +30,9 @@ final class GoAway {
     }
 
     void announce() {
+        if (announced) {
+            return;
+        }
         if (http2.connection().goAwaySent()) {
             isFinal = true;
             return;

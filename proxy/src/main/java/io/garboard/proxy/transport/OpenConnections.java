@@ -4,6 +4,7 @@ import com.linecorp.armeria.server.ServerBuilder;
 import io.garboard.core.task.HeapBudget;
 import io.garboard.core.task.HeapBudget.Part;
 import io.garboard.proxy.ConnectionLimits;
+import io.netty.channel.Channel;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
@@ -50,6 +51,7 @@ public final class OpenConnections {
     private final ConnectionLimits limits;
     private final BufferedBytes buffers;
     private final Set<ConnectionGuard> open = ConcurrentHashMap.newKeySet();
+    private final Set<Channel> listeningSockets = ConcurrentHashMap.newKeySet();
     /** Of the connections that have many. */
     private final AtomicInteger streams = new AtomicInteger();
 
@@ -58,6 +60,7 @@ public final class OpenConnections {
     private final AtomicInteger evicted = new AtomicInteger();
     private volatile int reachedLimit;
     private volatile boolean stopping;
+    private volatile boolean closed;
     private volatile long stoppingNanos;
 
     /** Guarded by this. */
@@ -90,6 +93,11 @@ public final class OpenConnections {
         });
     }
 
+    public void addListeningSocket(Channel socket) {
+        listeningSockets.add(socket);
+        var unused = socket.closeFuture().addListener(done -> listeningSockets.remove(socket));
+    }
+
     ConnectionLimits limits() {
         return limits;
     }
@@ -104,7 +112,7 @@ public final class OpenConnections {
 
     void add(ConnectionGuard connection) {
         open.add(connection);
-        if (stopping) {
+        if (closed) {
             connection.close();
             return;
         }
@@ -200,8 +208,9 @@ public final class OpenConnections {
         logDrops();
     }
 
-    /** Sends GOAWAY, and closes new connections from now on, so that clients turn to another member. */
+    /** Stops listening and sends GOAWAY. A reverse proxy repeats a write on another member only if its connection is refused. */
     public void goAway() {
+        listeningSockets.forEach(socket -> socket.close().awaitUninterruptibly(1, TimeUnit.SECONDS));
         stoppingNanos = System.nanoTime();
         stopping = true;
         open.forEach(ConnectionGuard::goAway);
@@ -213,6 +222,7 @@ public final class OpenConnections {
 
     /** Closes every connection, without waiting for its client. */
     public void closeAll() {
+        closed = true;
         stopping = true;
         open.forEach(ConnectionGuard::closeLater);
     }
