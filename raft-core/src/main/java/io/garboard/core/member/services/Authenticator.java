@@ -10,12 +10,14 @@ import io.garboard.core.command.AuthToken;
 import io.garboard.core.command.Command;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.member.state.Proposals;
+import io.garboard.core.service.Caller;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
 import io.garboard.etcd.auth.User;
 import io.garboard.etcd.rpc.AuthenticateRequest;
 import io.garboard.etcd.rpc.AuthenticateResponse;
 import io.garboard.etcd.rpc.ResponseHeader;
+import java.util.List;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +32,9 @@ final class Authenticator {
     private static final String LETTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
     private static final int TOKEN_LETTERS = 16;
 
+    private record Login(RequestContext context, ResponseCallback<AuthenticateResponse> callback) {}
+
+    private final LoginBatches<Login> batches = new LoginBatches<>();
     private final AuthConfig config;
     private final Proposals proposals;
     private final PasswordThread passwords;
@@ -59,28 +64,54 @@ final class Authenticator {
             RequestContext context, AuthenticateRequest request, ResponseCallback<AuthenticateResponse> callback) {
         proposals.readIndex(callback, () -> {
             if (authorization.state().isEnabled()) {
-                passwords.execute(context.caller(), callback, () -> compare(context, request, callback));
+                enqueue(request, new Login(context, callback));
             } else {
                 callback.fail(EtcdError.AUTH_NOT_ENABLED);
             }
         });
     }
 
-    private void compare(
-            RequestContext context, AuthenticateRequest request, ResponseCallback<AuthenticateResponse> callback) {
-        if (context.isEnded()) {
-            callback.fail(EtcdError.REQUEST_CANCELED);
+    private void enqueue(AuthenticateRequest request, Login login) {
+        Caller caller = login.context.caller();
+        // With the auth revision, so that a login after a password change never shares a check from before it.
+        var batch = batches.add(caller, List.of(request, authorization.state().revision()), login);
+        if (batch == null) {
+            return;
+        }
+        ResponseCallback<Void> refusal = new ResponseCallback<>() {
+            @Override
+            public void succeed(Void unused) {}
+
+            @Override
+            public void fail(EtcdError error) {
+                batch.finish().forEach(refused -> refused.callback.fail(error));
+            }
+        };
+        passwords.execute(caller, refusal, () -> compare(request, batch));
+    }
+
+    private void compare(AuthenticateRequest request, LoginBatches<Login>.Batch batch) {
+        List<Login> canceled = batch.finishIfAll(login -> login.context.isEnded());
+        if (!canceled.isEmpty()) {
+            canceled.forEach(login -> login.callback.fail(EtcdError.REQUEST_CANCELED));
             return;
         }
         AuthState state = authorization.state();
-        User user = state.users().get(request.getName());
-        boolean hasPassword = user != null && !user.getOptions().getNoPassword();
-        byte[] hash = user != null && hasPassword ? user.getPassword().toByteArray() : dummyHash();
-        if (!config.passwords().matches(request.getPassword(), hash) || !hasPassword) {
-            callback.fail(EtcdError.AUTH_FAILED);
-            return;
+        boolean matches = false;
+        try {
+            User user = state.users().get(request.getName());
+            boolean hasPassword = user != null && !user.getOptions().getNoPassword();
+            byte[] hash = user != null && hasPassword ? user.getPassword().toByteArray() : dummyHash();
+            matches = config.passwords().matches(request.getPassword(), hash) && hasPassword;
+        } finally {
+            for (Login login : batch.finish()) {
+                if (matches) {
+                    issueToken(login.context, request, state, login.callback);
+                } else {
+                    login.callback.fail(EtcdError.AUTH_FAILED);
+                }
+            }
         }
-        issueToken(context, request, state, callback);
     }
 
     private byte[] dummyHash() {
