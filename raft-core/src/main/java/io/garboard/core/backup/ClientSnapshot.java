@@ -11,6 +11,7 @@ import io.garboard.core.service.SnapshotStream;
 import io.garboard.core.storage.BufferedStorage;
 import io.garboard.core.storage.EngineView;
 import io.garboard.core.storage.UncheckedBackendFailure;
+import io.garboard.core.task.Supervisor;
 import io.garboard.core.task.Worker;
 import io.garboard.etcd.rpc.SnapshotResponse;
 import io.garboard.spi.storage.StorageException;
@@ -224,7 +225,12 @@ final class ClientSnapshot implements SnapshotStream {
 
     private void release() {
         if (reading != null) {
-            reading.view.close();
+            try {
+                reading.view.close();
+            } catch (UncheckedBackendFailure e) {
+                // What has been read is still good.
+                Supervisor.logRequestFailure(e.thrown());
+            }
             reading = null;
         }
         onEnd.accept(this);

@@ -46,8 +46,11 @@ public final class EngineView implements AutoCloseable {
     public void close() {
         if (!closed) {
             closed = true;
-            view.close();
-            engineLock.release();
+            try {
+                view.close();
+            } finally {
+                engineLock.release();
+            }
         }
     }
 }

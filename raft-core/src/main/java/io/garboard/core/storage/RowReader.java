@@ -113,9 +113,12 @@ public final class RowReader implements AutoCloseable {
     @Override
     public void close() {
         if (view != null) {
-            view.close();
-            view = null;
-            engineLock.release();
+            try {
+                view.close();
+            } finally {
+                view = null;
+                engineLock.release();
+            }
         }
     }
 }

@@ -1,6 +1,7 @@
 package io.garboard.server.architecture;
 
 import static com.tngtech.archunit.core.domain.JavaAccess.Predicates.target;
+import static com.tngtech.archunit.core.domain.properties.HasName.AndFullName.Predicates.fullNameMatching;
 import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
@@ -68,6 +69,36 @@ class HouseRules {
             .dependOnClassesThat()
             .haveNameMatching("sun\\.misc\\.Unsafe|jdk\\.internal\\..*")
             .because("the JVM and the libraries run as their makers ship them (ADR 0042)");
+
+    /** A thread from elsewhere can fail to start, or end, without anybody noticing. Each exception says why it is safe. */
+    @ArchTest
+    static final ArchRule threadsComeFromProcessThreads = noClasses()
+            .that()
+            // Commands have no supervisor, and their user sees a failure.
+            .resideOutsideOfPackages(
+                    "io.garboard.core.task", "io.garboard.server.command", "io.garboard.migration", "io.garboard.tck..")
+            .and()
+            .haveNameNotMatching(".*\\.("
+                    + String.join(
+                            "|",
+                            // Supervises Netty's threads itself.
+                            "EventLoops",
+                            // A caller waits with a timeout, and gets the failure.
+                            "TimedCalls",
+                            "KeyStoreKeyService",
+                            "PluginChannel",
+                            "MemberClient",
+                            // Before the start, and the JVM's shutdown hook.
+                            "WarmUp",
+                            "Shutdown")
+                    + ")(\\$.*)?")
+            .should()
+            .accessTargetWhere(target(fullNameMatching(String.join(
+                    "|",
+                    ".*(\\.Thread|\\.Timer|ThreadPoolExecutor|ForkJoinPool|EventLoopGroup)\\.<init>.*",
+                    ".*\\.(Executors|EventLoopGroups|CommonPools|BlockingTaskExecutor)\\..*",
+                    ".*CompletableFuture\\.(delayedExecutor|\\w+Async)\\((?!.*Executor).*"))))
+            .because("a new kind of thread needs a row in SupervisionTest");
 
     /** Two records with equal bytes in two arrays would not be equal, and the array could be changed from outside. */
     private static ArchCondition<JavaClass> haveNoByteArrayComponent() {
