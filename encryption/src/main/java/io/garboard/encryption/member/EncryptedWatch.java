@@ -18,15 +18,14 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** The watch service with events decrypted, each once, however many watchers get it. */
+/** The watch service with events decrypted. It keeps no plaintext: each watcher's events are decrypted as they are sent. */
 final class EncryptedWatch implements WatchService {
 
     private final WatchService inner;
     private final EncryptionRules.Source rules;
-    private final EventDecryptor events = new EventDecryptor();
 
     EncryptedWatch(WatchService inner, EncryptionRules.Source rules) {
         this.inner = inner;
@@ -48,8 +47,10 @@ final class EncryptedWatch implements WatchService {
         /** Of a key that is still to be fetched, before a watcher is cancelled. */
         private static final int WAITS_MAX = 12;
 
-        /** Beyond so many watchers every event is looked at, so that what is remembered of them stays bounded. */
-        private static final int CREATED_MAX = 4096;
+        /** Once the remembered requests take this much, every event is looked at instead. */
+        private static final int CREATED_BYTES_MAX = 512 << 10;
+
+        private static final int REQUEST_OVERHEAD_BYTES = 128;
 
         private final Runnable onReady;
         private final List<WatchCreateRequest> created = new CopyOnWriteArrayList<>();
@@ -59,6 +60,8 @@ final class EncryptedWatch implements WatchService {
         private @Nullable EncryptionRules checkedWith;
         private int checkedCount;
         private boolean touched;
+        private volatile boolean tooManyCreated;
+        private final AtomicLong createdBytes = new AtomicLong();
 
         Stream(RequestContext context, Runnable onReady) {
             super(inner.open(context, onReady));
@@ -67,8 +70,10 @@ final class EncryptedWatch implements WatchService {
 
         @Override
         public void create(WatchCreateRequest request) {
-            if (created.size() < CREATED_MAX) {
+            if (createdBytes.addAndGet(REQUEST_OVERHEAD_BYTES + request.getSerializedSize()) <= CREATED_BYTES_MAX) {
                 created.add(request);
+            } else {
+                tooManyCreated = true;
             }
             stream.create(request);
         }
@@ -110,11 +115,11 @@ final class EncryptedWatch implements WatchService {
 
         private boolean touchesSecrets() {
             EncryptionRules now = rules.current();
+            touched |= tooManyCreated;
             if (now != checkedWith || checkedCount != created.size()) {
                 checkedCount = created.size();
                 checkedWith = now;
                 touched = touched
-                        || checkedCount == CREATED_MAX
                         || created.stream()
                                 .anyMatch(request -> now.mayBeEncrypted(request.getKey(), request.getRangeEnd()));
             }
@@ -128,7 +133,7 @@ final class EncryptedWatch implements WatchService {
             boolean changed = false;
             try {
                 for (ByteString event : response.getEventsList()) {
-                    ByteString decrypted = events.plain(event, now);
+                    ByteString decrypted = EventDecryptor.decrypt(event, now);
                     changed |= decrypted != event;
                     plain.add(decrypted);
                 }
@@ -160,40 +165,16 @@ final class EncryptedWatch implements WatchService {
         }
     }
 
-    /**
-     * Decrypts encoded {@code mvccpb.Event}s ({@code type} = 1, {@code kv} = 2, {@code prev_kv} = 3). The member hands the
-     * same object to all who watch an event, so the last ones are remembered by their identity: at most {@value #SLOTS},
-     * small ones only. Any thread; two that meet the same event at the same time may both decrypt it.
-     */
+    /** Decrypts encoded {@code mvccpb.Event}s ({@code type} = 1, {@code kv} = 2, {@code prev_kv} = 3). */
     private static final class EventDecryptor {
 
-        private static final int SLOTS = 512;
-        private static final int REMEMBERED_BYTES_MAX = 64 * 1024;
         private static final int TYPE_TAG = 0x08;
         private static final int KV_TAG = 0x12;
         private static final int PREV_KV_TAG = 0x1a;
 
-        private record Known(ByteString event, ByteString plain) {}
-
-        private final AtomicReferenceArray<Known> known = new AtomicReferenceArray<>(SLOTS);
-
         /** The event itself if it is in clear. */
-        @SuppressWarnings("ReferenceEquality") // what is shared is known by its identity
-        ByteString plain(ByteString event, EncryptionRules rules) throws UnusableValueException {
-            int slot = System.identityHashCode(event) & (SLOTS - 1);
-            Known before = known.get(slot);
-            if (before != null && before.event == event) {
-                return before.plain;
-            }
-            ByteString plain = decrypt(event, rules);
-            if (plain != event && event.size() <= REMEMBERED_BYTES_MAX) {
-                known.set(slot, new Known(event, plain));
-            }
-            return plain;
-        }
-
         @SuppressWarnings("ReferenceEquality") // the very row means that nothing was to be done
-        private static ByteString decrypt(ByteString event, EncryptionRules rules) throws UnusableValueException {
+        static ByteString decrypt(ByteString event, EncryptionRules rules) throws UnusableValueException {
             KeyValueRow view = new KeyValueRow();
             int type = 0;
             ByteString row = null;

@@ -3,6 +3,7 @@ package io.garboard.client;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.MessageLite;
 import io.garboard.client.UpstreamConnection.Opening;
+import io.garboard.core.error.EtcdError;
 import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -123,6 +124,10 @@ final class DirectCall implements UpstreamCall {
             int length = ByteBuffer.wrap(frameHeader).getInt(1);
             if (frameHeader[0] != 0 || length < 0) {
                 fail(Status.INTERNAL.withDescription("the upstream sent a message that is compressed or too long"));
+                return;
+            }
+            if (length > listener.messageBytesMax()) {
+                fail(Status.RESOURCE_EXHAUSTED.withDescription(EtcdError.ANSWER_TOO_LARGE.text()));
                 return;
             }
             leftBytes = length;

@@ -21,10 +21,11 @@ import java.util.Objects;
  *
  * @param descriptor leaves responses encoded
  * @param kind what its answers tell
+ * @param responseBytesMax a larger response fails the call with RESOURCE_EXHAUSTED, except on a Unix socket
  */
 @SuppressWarnings("UnusedTypeParameter") // the request's, so that none goes to another method
 record EtcdMethod<I extends MessageLite, O extends MessageLite>(
-        MethodDescriptor<MessageLite, byte[]> descriptor, Parser<O> responses, Kind kind) {
+        MethodDescriptor<MessageLite, byte[]> descriptor, Parser<O> responses, Kind kind, int responseBytesMax) {
     @SuppressWarnings("unchecked") // it encodes any message; the type matters only for parsing
     private static final MethodDescriptor.Marshaller<MessageLite> REQUESTS = (MethodDescriptor.Marshaller<MessageLite>)
             (MethodDescriptor.Marshaller<?>) ProtoUtils.marshaller(Empty.getDefaultInstance());
@@ -51,7 +52,7 @@ record EtcdMethod<I extends MessageLite, O extends MessageLite>(
     };
 
     private EtcdMethod(MethodDescriptor<I, ?> method, Kind kind, Parser<O> responses) {
-        this(descriptor(method.getFullMethodName(), method.getType()), responses, kind);
+        this(descriptor(method.getFullMethodName(), method.getType()), responses, kind, Integer.MAX_VALUE);
     }
 
     /** @param name {@code service/method} */
@@ -93,6 +94,10 @@ record EtcdMethod<I extends MessageLite, O extends MessageLite>(
     static <I extends MessageLite, O extends MessageLite> EtcdMethod<I, O> changes(
             MethodDescriptor<I, ?> descriptor, Parser<O> responses) {
         return new EtcdMethod<>(descriptor, Kind.CHANGES, responses);
+    }
+
+    EtcdMethod<I, O> limitedTo(int bytes) {
+        return new EtcdMethod<>(descriptor, responses, kind, bytes);
     }
 
     boolean changes() {

@@ -104,7 +104,7 @@ final class GatheredReads {
                 next = waiting.peek();
             }
             RequestContext together = first.context.detached();
-            kv.txn(together, txn.build(), new Together(reads));
+            kv.readTogether(together, txn.build(), new Together(reads));
         }
 
         private static RequestOp read(Read read) {
@@ -179,15 +179,11 @@ final class GatheredReads {
                 }
             }
 
-            /** One of them may not be allowed to, and each gets the answer that it would have had. */
+            /** One of them may be denied, or their values are large. Each gets the response that it would have had alone. */
             private void alone() {
                 ended();
                 for (Read read : reads) {
-                    if (read.context.isEnded()) {
-                        read.callback.fail(EtcdError.REQUEST_CANCELED);
-                    } else {
-                        kv.readAlone(read.context, read.request, read.callback);
-                    }
+                    kv.readInTurn(read.context, read.request, null, read.callback);
                 }
             }
         }

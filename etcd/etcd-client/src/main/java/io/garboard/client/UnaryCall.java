@@ -61,6 +61,11 @@ final class UnaryCall<O extends MessageLite> implements UpstreamCall.Listener {
     }
 
     @Override
+    public int messageBytesMax() {
+        return method.responseBytesMax();
+    }
+
+    @Override
     public void message(byte[] message) {
         answer = message;
     }

@@ -16,6 +16,11 @@ interface UpstreamCall {
             return null;
         }
 
+        /** A larger message fails the call before it is read, if the transport can do that. */
+        default int messageBytesMax() {
+            return Integer.MAX_VALUE;
+        }
+
         /** Whether another message may come. Asked after each. */
         default boolean hasRoom() {
             return true;

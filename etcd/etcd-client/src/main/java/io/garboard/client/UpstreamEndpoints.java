@@ -324,6 +324,11 @@ public final class UpstreamEndpoints {
         }
 
         @Override
+        public int messageBytesMax() {
+            return listener.messageBytesMax();
+        }
+
+        @Override
         public boolean hasRoom() {
             return listener.hasRoom();
         }

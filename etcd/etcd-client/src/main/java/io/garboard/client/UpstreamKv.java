@@ -17,6 +17,7 @@ import io.garboard.etcd.wire.DeleteRangeResponse;
 import io.garboard.etcd.wire.PutResponse;
 import io.garboard.etcd.wire.RangeResponse;
 import io.garboard.etcd.wire.TxnResponse;
+import org.jspecify.annotations.Nullable;
 
 /** The upstream's KV service. Stored rows pass as they are, without being decoded. */
 final class UpstreamKv implements KvService {
@@ -35,6 +36,8 @@ final class UpstreamKv implements KvService {
             EtcdMethod.changes(KVGrpc.getTxnMethod(), TxnResponse.parser());
     private static final EtcdMethod<TxnRequest, TxnResponse> READ_ONLY_TXN =
             EtcdMethod.reads(KVGrpc.getTxnMethod(), TxnResponse.parser());
+    private static final EtcdMethod<TxnRequest, TxnResponse> GATHERED_READS =
+            READ_ONLY_TXN.limitedTo((int) HeapShare.of(32 << 20));
     private static final EtcdMethod<CompactionRequest, CompactionResponse> COMPACT =
             EtcdMethod.changes(KVGrpc.getCompactMethod(), CompactionResponse.parser());
 
@@ -63,7 +66,7 @@ final class UpstreamKv implements KvService {
         }
     }
 
-    /** Call it on an event loop. The buffer is filled there, and the callback runs there. */
+    /** The buffer is filled and the callback runs on an event loop: the caller's, if it is on one. */
     @Override
     public void range(
             RequestContext context,
@@ -72,7 +75,18 @@ final class UpstreamKv implements KvService {
             ResponseCallback<RangeResponse> callback) {
         if (request.getCountOnly() || !KvService.isPageable(request)) {
             range(context, request, callback);
-        } else if (!turns.acquire(context.caller(), calls.ownLoop(), () -> list(context, request, buffer, callback))) {
+        } else {
+            readInTurn(context, request, buffer, callback);
+        }
+    }
+
+    /** For a read whose response may be large. Only a few of them are under way at a time. */
+    void readInTurn(
+            RequestContext context,
+            RangeRequest request,
+            @Nullable AnswerBuffer buffer,
+            ResponseCallback<RangeResponse> callback) {
+        if (!turns.acquire(context.caller(), calls.ownLoop(), () -> list(context, request, buffer, callback))) {
             callback.fail(EtcdError.TOO_MANY_REQUESTS);
         }
     }
@@ -80,12 +94,12 @@ final class UpstreamKv implements KvService {
     private void list(
             RequestContext context,
             RangeRequest request,
-            AnswerBuffer buffer,
+            @Nullable AnswerBuffer buffer,
             ResponseCallback<RangeResponse> callback) {
         Turn turn = new Turn(turns, callback);
         if (context.isEnded()) {
             turn.fail(EtcdError.REQUEST_CANCELED);
-        } else if (context.room().isFree(true, () -> range(context, request, buffer, callback))) {
+        } else if (context.room().isFree(buffer != null, () -> readInTurn(context, request, buffer, callback))) {
             calls.call(request.getSerializable() ? SERIALIZABLE_RANGE : RANGE, context, request, buffer, turn);
         } else {
             turns.release();
@@ -121,6 +135,11 @@ final class UpstreamKv implements KvService {
                 turns.release();
             }
         }
+    }
+
+    /** Fails with RESOURCE_EXHAUSTED if the values are too large to be held at once. */
+    void readTogether(RequestContext context, TxnRequest reads, ResponseCallback<TxnResponse> callback) {
+        calls.call(GATHERED_READS, context, reads, callback);
     }
 
     void readAlone(RequestContext context, RangeRequest request, ResponseCallback<RangeResponse> callback) {

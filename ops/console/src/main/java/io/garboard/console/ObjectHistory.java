@@ -7,6 +7,7 @@ import io.garboard.console.wire.ObjectVersion;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.service.KubernetesKey;
 import io.garboard.core.service.KubernetesPrefixes;
+import io.garboard.core.task.HeapShare;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.etcd.wire.RangeResponse;
@@ -22,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 final class ObjectHistory {
 
     private static final int VERSIONS_MAX = 100;
+    private static final long TEXT_CHARS_MAX = HeapShare.of(64 << 20);
     /** Whatever its key is. */
     private static final Pattern SECRET = Pattern.compile("(?m)^kind: ['\"]?Secret['\"]?$");
 
@@ -40,12 +42,15 @@ final class ObjectHistory {
                 .setNamespace(known.namespace())
                 .setName(known.name());
         long revision = 0;
-        while (response.getVersionsCount() < VERSIONS_MAX) {
+        long textChars = 0;
+        while (response.getVersionsCount() < VERSIONS_MAX && textChars < TEXT_CHARS_MAX) {
             KeyValue row = rowAt(key, revision);
             if (row == null) {
                 break;
             }
-            response.addVersions(version(row, known.isSecret()));
+            ObjectVersion next = version(row, known.isSecret());
+            textChars += next.getYaml().length();
+            response.addVersions(next);
             revision = row.getModRevision() - 1;
             if (revision == 0) {
                 break;

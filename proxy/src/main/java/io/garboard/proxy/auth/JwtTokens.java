@@ -8,6 +8,7 @@ import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
 import io.garboard.core.auth.AuthInfo;
 import io.garboard.core.auth.SignedTokens;
+import io.garboard.core.task.HeapShare;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -17,6 +18,7 @@ import java.time.Instant;
 import java.util.Date;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -32,8 +34,10 @@ import org.slf4j.LoggerFactory;
 public final class JwtTokens implements SignedTokens {
 
     private static final Logger LOG = LoggerFactory.getLogger(JwtTokens.class);
-    /** More than there are clients at a time; then they are verified anew. */
-    private static final int VERIFIED_MAX = 10_000;
+    /** When the cached tokens take this much, all are verified anew. */
+    private static final long VERIFIED_CHARS_MAX = HeapShare.of(16 << 20);
+
+    private final AtomicLong verifiedChars = new AtomicLong();
 
     private record Verified(AuthInfo user, long notBeforeMillis, long expiresMillis) {}
 
@@ -97,7 +101,8 @@ public final class JwtTokens implements SignedTokens {
             if (known == null) {
                 return null;
             }
-            if (verified.size() >= VERIFIED_MAX) {
+            if (verifiedChars.addAndGet(token.length()) > VERIFIED_CHARS_MAX) {
+                verifiedChars.set(token.length());
                 verified.clear();
             }
             verified.put(token, known);

@@ -26,6 +26,8 @@ public final class GrpcMetrics {
     /** Versions beyond this many are counted as unknown: a client chooses the text, and a series costs memory. */
     private static final int MAX_API_VERSIONS = 64;
 
+    private static final int MAX_API_VERSION_CHARS = 256;
+
     /** go-grpc-prometheus's buckets. */
     private static final Duration[] LATENCY_BUCKETS = {
         Duration.ofMillis(5),
@@ -135,7 +137,8 @@ public final class GrpcMetrics {
         Map<String, LongAdder> counts = stream ? streamClients : unaryClients;
         LongAdder count = counts.get(apiVersion);
         if (count == null) {
-            count = addClient(counts, stream, counts.size() < MAX_API_VERSIONS ? apiVersion : "unknown");
+            boolean fits = counts.size() < MAX_API_VERSIONS && apiVersion.length() <= MAX_API_VERSION_CHARS;
+            count = addClient(counts, stream, fits ? apiVersion : "unknown");
         }
         count.increment();
     }

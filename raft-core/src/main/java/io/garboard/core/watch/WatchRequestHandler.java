@@ -173,7 +173,7 @@ final class WatchRequestHandler {
      */
     static final class RequestQueue {
 
-        /** What a request costs besides the keys in it. */
+        /** What a request costs besides its encoded size. */
         private static final int OVERHEAD_BYTES = 64;
 
         private final ArrayDeque<Request> queue = new ArrayDeque<>(2);
@@ -215,9 +215,7 @@ final class WatchRequestHandler {
 
         private static long costBytes(Request request) {
             return request instanceof Request.Create create
-                    ? OVERHEAD_BYTES
-                            + create.request().getKey().size()
-                            + create.request().getRangeEnd().size()
+                    ? OVERHEAD_BYTES + create.request().getSerializedSize()
                     : OVERHEAD_BYTES;
         }
     }

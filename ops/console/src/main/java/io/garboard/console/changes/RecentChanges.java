@@ -26,6 +26,7 @@ import java.util.Map;
 public final class RecentChanges implements AutoCloseable {
 
     private static final int CHANGES_SHOWN = 100;
+    private static final int KEY_BYTES_SHOWN = 2_048;
     private static final int PREFIXES_MAX = 16;
     private static final long GIVEN_UP_MILLIS = 30_000;
     /** More than that between two questions nobody can read: what is behind them is skipped. */
@@ -85,8 +86,9 @@ public final class RecentChanges implements AutoCloseable {
 
         private void add(Event event) {
             events++;
+            ByteString key = event.getKv().getKey();
             changes.addFirst(Change.newBuilder()
-                    .setKey(event.getKv().getKey())
+                    .setKey(ByteString.copyFrom(key.asReadOnlyByteBuffer(), Math.min(key.size(), KEY_BYTES_SHOWN)))
                     .setRevision(event.getKv().getModRevision())
                     .setVersion(event.getKv().getVersion())
                     .setBytes(event.getKv().getValue().size())

@@ -26,6 +26,8 @@ final class SpaceCount implements AnswerBuffer {
 
     private static final int GROUPS_MAX = 20_000;
     private static final int OBJECTS_SHOWN = 20;
+    private static final int KEY_BYTES_SHOWN = 2_048;
+    private static final int GROUP_CHARS_MAX = 2 << 20;
 
     private record Group(String resource, String namespace) {
         private static final Group REST = new Group("(other keys)", "");
@@ -45,6 +47,7 @@ final class SpaceCount implements AnswerBuffer {
     private final KubernetesPrefixes kubernetes;
     private final StoredRow row = new StoredRow();
     private long rows;
+    private int groupChars;
 
     /** What the keys up to their last slash have in common: objects of one kind in one namespace. */
     private byte[] prefix = {};
@@ -129,8 +132,11 @@ final class SpaceCount implements AnswerBuffer {
     }
 
     private Totals totals(Group group) {
-        boolean fits = groups.size() < GROUPS_MAX || groups.containsKey(group);
-        return groups.computeIfAbsent(fits ? group : Group.REST, added -> new Totals());
+        boolean fits = (groups.size() < GROUPS_MAX && groupChars < GROUP_CHARS_MAX) || groups.containsKey(group);
+        return groups.computeIfAbsent(fits ? group : Group.REST, added -> {
+            groupChars += added.resource.length() + added.namespace.length();
+            return new Totals();
+        });
     }
 
     /** Adds what another range has, which comes behind this one. */
@@ -163,7 +169,7 @@ final class SpaceCount implements AnswerBuffer {
     }
 
     private ByteString key() {
-        return ByteString.copyFrom(row.key, 0, row.keyLength);
+        return ByteString.copyFrom(row.key, 0, Math.min(row.keyLength, KEY_BYTES_SHOWN));
     }
 
     /** So many rows have been added. */
@@ -173,7 +179,7 @@ final class SpaceCount implements AnswerBuffer {
 
     /** The key of the row that was added last; empty if none was. */
     ByteString lastKey() {
-        return key();
+        return ByteString.copyFrom(row.key, 0, row.keyLength);
     }
 
     /** Largest first. */
@@ -223,6 +229,7 @@ final class SpaceCount implements AnswerBuffer {
         hasCopy = false;
         rows = 0;
         groups.clear();
+        groupChars = 0;
         largest.clear();
         mostWritten.clear();
         prefixLength = -1;

@@ -73,7 +73,7 @@ function shown(key, { resource, namespace, name, secret, versions = [] }) {
       'p',
       {},
       versions.length < VERSIONS_MAX
-        ? `${plural(versions.length, 'version is', 'versions are')} known, newest first. Compaction removes older ones.`
+        ? `${plural(versions.length, 'version is', 'versions are')} known, newest first. Compaction removes older ones. A member with little memory shows fewer versions of a large object.`
         : `The newest ${VERSIONS_MAX} versions, newest first.`,
     ),
     ...(secret ? [html('p', {}, html('strong', {}, 'This is a secret: its values are never shown.'))] : []),

@@ -128,8 +128,9 @@ final class UpstreamRows {
         RangeRequest.Builder next = Prefix.next(prefixes, from);
         while (next != null) {
             RangeRequest request = next.setLimit(rowsMax).setRevision(revision).build();
-            RangeResponse response =
-                    Answers.await(callback -> upstream.range(RequestContext.INTERNAL, request, callback));
+            BoundedPage page = new BoundedPage();
+            RangeResponse response = page.addTo(
+                    Answers.await(callback -> upstream.range(RequestContext.INTERNAL, request, page, callback)));
             if (revision == 0) {
                 scannedRevision = response.getHeader().getRevision();
             }

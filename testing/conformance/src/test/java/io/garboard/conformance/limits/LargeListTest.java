@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.util.concurrent.Futures;
 import com.google.protobuf.ByteString;
+import io.garboard.conformance.harness.Await;
 import io.garboard.conformance.harness.BusyServers;
 import io.garboard.conformance.harness.EncryptionFiles;
 import io.garboard.conformance.harness.EtcdClient;
@@ -22,6 +23,7 @@ import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +32,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -74,6 +77,51 @@ class LargeListTest {
             proxy.start();
             assertListed(proxy);
             assertListedAtOnce(proxy);
+        }
+    }
+
+    /** The proxy reads several keys in one request, and must not hold all of their values at once. */
+    @Test
+    void aProxyEncryptsAndServesManyLargeValues() throws Exception {
+        EncryptionFiles encryption = new EncryptionFiles(directory);
+        encryption.configure(List.of("/s/"));
+        ByteString value = ByteString.copyFrom(new byte[1_400_000]);
+        List<RangeRequest> gets = IntStream.range(100, 170)
+                .mapToObj(i -> RangeRequest.newBuilder()
+                        .setKey(ByteString.copyFromUtf8("/s/" + i))
+                        .build())
+                .toList();
+        try (ServerProcess etcd = ServerProcess.launch(ServerKind.ETCD);
+                EtcdClient direct = etcd.connect();
+                ServerProcess proxy = ServerProcess.launchInFrontOf(etcd, "proxy", List.of())) {
+            proxy.stop();
+            gets.forEach(get -> Insist.on(() -> direct.kv()
+                    .put(PutRequest.newBuilder()
+                            .setKey(get.getKey())
+                            .setValue(value)
+                            .build())));
+            proxy.environment(
+                    Map.of("_JAVA_OPTIONS", "-Xmx72m -XX:MaxDirectMemorySize=92m -XX:+ExitOnOutOfMemoryError"));
+            proxy.startWithoutWaiting(encryption.flag());
+            proxy.awaitReady();
+            Await.until(Duration.ofMinutes(4), proxy::logTail, () -> {
+                assertThat(proxy.epitaph()).isEmpty();
+                return !direct.kv()
+                        .range(gets.get(gets.size() - 1))
+                        .getKvs(0)
+                        .getValue()
+                        .equals(value);
+            });
+
+            try (EtcdClient client = proxy.connect()) {
+                for (var response : gets.stream().map(client.kvFuture()::range).toList()) {
+                    assertThat(response.get(3, TimeUnit.MINUTES)
+                                    .getKvs(0)
+                                    .getValue()
+                                    .equals(value))
+                            .isTrue();
+                }
+            }
         }
     }
 

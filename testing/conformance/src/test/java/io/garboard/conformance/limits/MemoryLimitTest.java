@@ -7,6 +7,7 @@ import io.garboard.conformance.etcdctl.Certificates;
 import io.garboard.conformance.harness.Await;
 import io.garboard.conformance.harness.Binaries;
 import io.garboard.conformance.harness.BusyServers;
+import io.garboard.conformance.harness.EncryptionFiles;
 import io.garboard.conformance.harness.EtcdClient;
 import io.garboard.conformance.harness.Insist;
 import io.garboard.conformance.harness.ProcessLimits;
@@ -78,16 +79,20 @@ class MemoryLimitTest {
     private final int tlsPort = ServerProcess.somePort();
     private Certificates certificates;
 
-    private ServerProcess launch() throws IOException, InterruptedException {
+    private ServerProcess launch(String... moreFlags) throws IOException, InterruptedException {
         certificates = new Certificates(directory);
         certificates.sign("any");
         ServerProcess server = ServerProcess.launch(
                 ServerKind.firstUnderTest(),
                 new ProcessLimits(72, 92, 0),
                 List.of("https://127.0.0.1:" + tlsPort),
-                "--cert-file=" + certificates.path("any.crt"),
-                "--key-file=" + certificates.path("any.key"),
-                "--trusted-ca-file=" + certificates.path("ca.crt"));
+                Stream.concat(
+                                Stream.of(
+                                        "--cert-file=" + certificates.path("any.crt"),
+                                        "--key-file=" + certificates.path("any.key"),
+                                        "--trusted-ca-file=" + certificates.path("ca.crt")),
+                                Stream.of(moreFlags))
+                        .toArray(String[]::new));
         server.stop();
         server.environment(Map.of("JDK_JAVA_OPTIONS", "-XX:+ExitOnOutOfMemoryError"));
         if (CGROUP != null) {
@@ -124,6 +129,50 @@ class MemoryLimitTest {
                 Insist.on(() -> client.kv().compact(compaction(client, 0)));
                 Insist.on(() -> client.kv().compact(compaction(client, 0)));
                 Insist.on(() -> client.kv().put(put(REPORTS + "a/new", 100)));
+            }
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void watchedSecretsOfAnySizeAreAllDelivered() throws Exception {
+        String key = "/registry/secrets/default/release";
+        EncryptionFiles encryption = new EncryptionFiles(directory);
+        encryption.configure(List.of("/registry/secrets/"));
+        try (ServerProcess server = launch(encryption.flag());
+                EtcdClient client = server.connect();
+                EtcdClient frozen = server.connect()) {
+            long revision =
+                    Insist.on(() -> client.kv().put(put(key, 1))).getHeader().getRevision();
+            watchWithoutReading(frozen, key, true);
+            var watch = WatchGrpc.newBlockingV2Stub(client.channel())
+                    .withMaxInboundMessageSize(Integer.MAX_VALUE)
+                    .watch();
+            watch.write(WatchRequest.newBuilder()
+                    .setCreateRequest(WatchCreateRequest.newBuilder()
+                            .setKey(bytes(key))
+                            .setPrevKv(true)
+                            .setStartRevision(revision + 1))
+                    .build());
+            assertThat(watch.read(3, TimeUnit.MINUTES).getCreated()).isTrue();
+
+            for (int valueBytes : List.of(1_000, 10_000, 30_000, 100_000, 1_000_000)) {
+                PutRequest update = put(key, valueBytes);
+                for (int i = 0; i < Math.min(1_500, 60_000_000 / valueBytes); i++) {
+                    long written = Insist.on(() -> {
+                                assertThat(server.epitaph()).isEmpty();
+                                return client.kv().put(update);
+                            })
+                            .getHeader()
+                            .getRevision();
+                    while (revision < written) {
+                        for (var event : watch.read(3, TimeUnit.MINUTES).getEventsList()) {
+                            assertThat(event.getKv().getModRevision()).isEqualTo(++revision);
+                            assertThat(event.getKv().getValue().equals(update.getValue()))
+                                    .isTrue();
+                        }
+                    }
+                }
             }
         }
     }
