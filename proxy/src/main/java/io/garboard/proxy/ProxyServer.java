@@ -126,6 +126,7 @@ public final class ProxyServer {
         this.meters = metrics.meters();
         this.listeners = new Listeners(
                 config, member.heap(), loops, grpc, config.jsonGateway() ? gateway : null, http, pages, timer);
+        listeners.clients().register(meters);
         Gauge.builder("garboard_certificate_expiry_timestamp_seconds", listeners, Listeners::certificateExpirySeconds)
                 .description("When the certificate that clients see expires; 0 if there is none.")
                 .register(metrics.meters());

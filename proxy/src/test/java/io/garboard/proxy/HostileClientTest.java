@@ -32,7 +32,9 @@ final class HostileClientTest {
 
     @AfterEach
     void stop() {
-        proxy.close();
+        try (proxy) {
+            proxy.assertNothingLeaks();
+        }
     }
 
     private static byte[] range() {

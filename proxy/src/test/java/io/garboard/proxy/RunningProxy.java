@@ -102,6 +102,19 @@ final class RunningProxy implements AutoCloseable {
                 .join();
     }
 
+    /** The sum of a gauge's series, which must exist. */
+    double gauge(String name) {
+        return metrics.series(name).values().stream().reduce(Double::sum).orElseThrow();
+    }
+
+    /** Closes the clients that it has made, and waits until nothing is held for any client. */
+    void assertNothingLeaks() {
+        clients.close();
+        for (String name : List.of("connections", "buffered_bytes", "reserved_bytes", "waiting_reads")) {
+            Eventually.isTrue(name + " returns to 0", () -> gauge("garboard_client_" + name) == 0);
+        }
+    }
+
     @Override
     public void close() {
         clients.close();

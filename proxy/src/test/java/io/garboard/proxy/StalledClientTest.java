@@ -47,7 +47,9 @@ final class StalledClientTest {
         for (RawHttp2 client : clients) {
             client.close();
         }
-        proxy.close();
+        try (proxy) {
+            proxy.assertNothingLeaks();
+        }
     }
 
     private RawHttp2 connect() throws IOException {
@@ -140,10 +142,13 @@ final class StalledClientTest {
 
     private void assertThatClosingCancelsTheList(AutoCloseable client) throws Exception {
         FakeKv kv = proxy.member.kv();
-        Eventually.isTrue("the list has arrived", () -> !kv.ranges.isEmpty());
+        Eventually.isTrue("the list waits", () -> proxy.gauge("garboard_client_waiting_reads") == 1);
+        assertThat(proxy.gauge("garboard_client_buffered_bytes")).isGreaterThanOrEqualTo(2 * MIB);
+        assertThat(proxy.gauge("garboard_client_connections")).isEqualTo(2);
         client.close();
         Eventually.isTrue("the list waits no longer", () -> kv.reads.get() + kv.cancelledReads.get() > 0);
         assertThat(kv.reads).hasValue(0);
+        ((ClientConnection) kv.context.room()).responseDequeued(2 * MIB);
     }
 
     /** The connection is busy, so only the stream stands still. */
@@ -221,6 +226,7 @@ final class StalledClientTest {
         frozen.flush();
         frozen.readUntil(RawHttp2.PING);
 
+        Eventually.isTrue("it has a reservation", () -> proxy.gauge("garboard_client_reserved_bytes") >= 1_000_000);
         // It has not filled its window, so it cannot pass.
         RawHttp2 waiting = connect();
         beginUpload(waiting);

@@ -41,6 +41,10 @@ final class RangeReader {
     private ByteString nextKey;
     private long leftRows;
     private int pageKeys = FIRST_KEYS;
+    private int limitBytes;
+
+    /** The average of the last page. */
+    private long rowBytes = 1;
 
     /** Whether pages come from an upstream etcd, which walks to the end of the range for each to count it. */
     private boolean isCountCostly;
@@ -52,6 +56,7 @@ final class RangeReader {
         this.context = context;
         this.range = range;
         this.targetBytes = targetBytes;
+        this.limitBytes = targetBytes;
         this.nextKey = range.getKey();
         this.leftRows = range.getLimit() > 0 ? range.getLimit() : Long.MAX_VALUE;
     }
@@ -62,6 +67,15 @@ final class RangeReader {
         nextKey = rows.lastKeptKey().concat(ZERO);
         leftRows = rows.droppedRows();
         pageKeys = (int) Math.max(1, Math.min(KEYS_MAX, targetBytes * rows.droppedRows() / rows.droppedBytes()));
+    }
+
+    /** Makes the next page smaller than the target size. It still has at least one row. */
+    void limitNextPage(int bytes) {
+        limitBytes = bytes;
+    }
+
+    private long keysOfPage() {
+        return limitBytes < targetBytes ? Math.min(pageKeys, Math.max(1, limitBytes / rowBytes)) : pageKeys;
     }
 
     boolean isDone() {
@@ -106,7 +120,7 @@ final class RangeReader {
     }
 
     private void read(@Nullable RowBuffer buffer, ResponseCallback<List<ByteString>> callback) {
-        RangeRequest.Builder page = request(Math.min(leftRows, pageKeys));
+        RangeRequest.Builder page = request(Math.min(leftRows, keysOfPage()));
         if (keysAhead.size() > pageKeys) {
             page.setRangeEnd(keysAhead.get(pageKeys));
         }
@@ -129,7 +143,7 @@ final class RangeReader {
             kv.range(context, page.build(), onPage);
         } else {
             buffer.clear();
-            buffer.keepUpTo(targetBytes);
+            buffer.keepUpTo(limitBytes);
             kv.range(context, page.build(), buffer, onPage);
         }
     }
@@ -171,9 +185,10 @@ final class RangeReader {
         keysAhead = keysAhead.subList(Math.min(rows, keysAhead.size()), keysAhead.size());
         if (pageBytes > targetBytes) {
             pageKeys = (int) Math.max(1, Math.min(rows, (long) pageKeys * targetBytes / pageBytes));
-        } else if (pageBytes < targetBytes / 2) {
+        } else if (pageBytes < targetBytes / 2 && rows >= pageKeys) {
             pageKeys = Math.min(KEYS_MAX, pageKeys * 2);
         }
+        rowBytes = Math.max(1, pageBytes / Math.max(1, rows));
     }
 
     /** Adds rows that came on the heap. If direct memory has run out, it fails the callback and returns false. */

@@ -90,6 +90,7 @@ final class RangeStreamExchange extends StreamExchange<RangeRequest, RangeStream
         RangeReader pages = Objects.requireNonNull(reader);
         RowBuffer rows = newBuffer() instanceof RowBuffer usable ? usable : null;
         buffer = rows;
+        pages.limitNextPage(nextChunkBytes(targetBytes));
         submit(() -> pages.next(rows, this), Objects.requireNonNull(request).getSerializedSize());
     }
 

@@ -8,6 +8,7 @@ final class Backpressure {
     private final Runnable resume;
     private boolean paused;
     private long retainedBytes;
+    private int readAheadBytes;
 
     Backpressure(ClientConnection connection, Runnable onWritable) {
         this.connection = connection;
@@ -30,7 +31,27 @@ final class Backpressure {
         return fits;
     }
 
+    /**
+     * A chunk beyond the stream's window stays in memory while its reader pauses. Only a few of a connection's streams may send one.
+     * The others stay well within their windows, since an unsent tail would keep the whole chunk's memory.
+     */
+    int nextChunkBytes(int wantedBytes, int windowBytes) {
+        endReadAhead();
+        int withinWindow = Math.max(1, windowBytes / 4 * 3);
+        if (wantedBytes > withinWindow && connection.beginReadAhead(wantedBytes)) {
+            readAheadBytes = wantedBytes;
+            return wantedBytes;
+        }
+        return Math.min(wantedBytes, withinWindow);
+    }
+
+    private void endReadAhead() {
+        connection.endReadAhead(readAheadBytes);
+        readAheadBytes = 0;
+    }
+
     void release() {
+        endReadAhead();
         if (retainedBytes > 0) {
             connection.releaseRetained(retainedBytes);
         }

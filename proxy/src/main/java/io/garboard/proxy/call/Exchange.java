@@ -57,6 +57,11 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
         /** Whether the previous response has been sent; if not, {@link #responseSent} follows. */
         boolean isReady();
 
+        /** How many bytes the client's flow-control window lets this call send now; the maximum if that is not known. */
+        default int sendWindow() {
+            return Integer.MAX_VALUE;
+        }
+
         /** A buffer for the next response's rows; null if this transport cannot send rows in their stored encoding. */
         @Nullable
         AnswerBuffer newBuffer();
@@ -245,6 +250,11 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
      */
     protected final boolean isReady() {
         return !ended && transport.isReady() && backpressure.isWritable();
+    }
+
+    /** The size for a stream's next chunk, up to {@code wantedBytes}. Call it once the previous chunk has been sent. */
+    protected final int nextChunkBytes(int wantedBytes) {
+        return backpressure.nextChunkBytes(wantedBytes, transport.sendWindow());
     }
 
     /** Called when a response can be sent again. */

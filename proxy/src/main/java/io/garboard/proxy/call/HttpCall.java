@@ -288,6 +288,11 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
         return stream.isReady();
     }
 
+    @Override
+    public final int sendWindow() {
+        return stream.sendWindow();
+    }
+
     /** Takes over {@code messages}, which are in their frames. */
     protected final void send(ByteBuf messages) {
         stream.send(messages);

@@ -54,6 +54,11 @@ public interface HttpStream {
     /** No more of the body is wanted, and the client may hear of it. Idempotent. */
     void stopReading();
 
+    /** How many bytes the client's flow-control window lets this call send now; the maximum if that is not known. */
+    default int sendWindow() {
+        return Integer.MAX_VALUE;
+    }
+
     /** Whether what was sent has left. */
     boolean isReady();
 

@@ -125,13 +125,15 @@ final class AnswerPieces implements RowBuffer {
             return current;
         }
         int start = pieces.isEmpty() ? HEAD_BYTES : 0;
-        ByteBuf piece = start == 0 && sizeBytes <= PiecePool.PIECE_BYTES ? pool.take(allocator) : null;
+        // A small chunk may wait long for its reader, and must not keep a large piece meanwhile.
+        boolean isSmall = keptBytesMax < FIRST_BYTES;
+        ByteBuf piece = !isSmall && start == 0 && sizeBytes <= PiecePool.PIECE_BYTES ? pool.take(allocator) : null;
         if (piece == null && !required) {
             return null;
         }
         if (piece == null) {
-            piece = allocator.directBuffer(
-                    Math.max(start == 0 ? PiecePool.PIECE_BYTES / 2 : FIRST_BYTES, start + sizeBytes));
+            int usualBytes = start == 0 ? PiecePool.PIECE_BYTES / 2 : FIRST_BYTES;
+            piece = allocator.directBuffer(Math.max(isSmall ? (int) keptBytesMax : usualBytes, start + sizeBytes));
         }
         endPiece();
         pieces.add(piece);

@@ -185,6 +185,11 @@ final class GrpcStream implements HttpStream {
     }
 
     @Override
+    public int sendWindow() {
+        return http2.encoder().flowController().windowSize(stream);
+    }
+
+    @Override
     public void send(ByteBuf messages) {
         if (hasOneMessage) {
             message = messages;

@@ -1,6 +1,9 @@
 package io.garboard.proxy.transport;
 
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
 import java.util.LinkedHashSet;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -16,6 +19,9 @@ final class BufferedBytes {
     private final AtomicLong responseBytes = new AtomicLong();
     private final AtomicLong requestBytes = new AtomicLong();
     private final Set<ClientConnection> waitingReaders = ConcurrentHashMap.newKeySet();
+
+    /** Only for the gauge. */
+    final AtomicLong waitingReads = new AtomicLong();
 
     final Reservations uploads;
 
@@ -48,6 +54,10 @@ final class BufferedBytes {
         return requestBytes.get() >= max;
     }
 
+    boolean isHalfFullOfResponses() {
+        return responseBytes.get() >= max / 2;
+    }
+
     boolean isFullOfResponses() {
         return responseBytes.get() >= max;
     }
@@ -69,6 +79,21 @@ final class BufferedBytes {
     /** Undoes {@link #await}. */
     void stopWaiting(ClientConnection connection) {
         waitingReaders.remove(connection);
+    }
+
+    void register(MeterRegistry registry) {
+        Map.of("requests", requestBytes, "responses", responseBytes)
+                .forEach((kind, bytes) -> Gauge.builder("garboard_client_buffered_bytes", bytes::get)
+                        .tag("kind", kind)
+                        .description(
+                                "Bytes of clients' waiting requests and unsent responses, counted in steps of 64 KiB per connection.")
+                        .register(registry));
+        Gauge.builder("garboard_client_reserved_bytes", () -> uploads.takenBytes() + fastUploads.takenBytes())
+                .description("Bytes reserved for clients' requests of more than 64 KiB.")
+                .register(registry);
+        Gauge.builder("garboard_client_waiting_reads", waitingReads::get)
+                .description("Reads and response streams that wait for buffer space.")
+                .register(registry);
     }
 
     /** Without the reservations. */
@@ -109,6 +134,10 @@ final class BufferedBytes {
             if (waiting.remove(connection)) {
                 wakeNext();
             }
+        }
+
+        private synchronized long takenBytes() {
+            return takenBytes;
         }
 
         /** How many requests have been given memory. */

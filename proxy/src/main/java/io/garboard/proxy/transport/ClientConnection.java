@@ -57,6 +57,9 @@ public final class ClientConnection implements AnswerRoom {
     private long retainedBytes;
     /** Received for streams that have not asked for their next request. */
     private long unreadBytes;
+    /** Granted to chunks that exceed their stream's flow-control window. */
+    private long readAheadBytes;
+
     /** Responses queued for the event loop. */
     private final AtomicLong createdBytes = new AtomicLong();
     /** Responses waiting for the client's flow-control window. Written by the event loop. */
@@ -206,6 +209,24 @@ public final class ClientConnection implements AnswerRoom {
         release(bytes);
     }
 
+    /** Whether a chunk may exceed its stream's window. Such chunks get half of the limit, so that other reads keep the rest. */
+    public boolean beginReadAhead(int chunkBytes) {
+        boolean fits =
+                Math.max(readAheadBytes, unsentBytes) + chunkBytes <= maxBytes / 2 && !all.isHalfFullOfResponses();
+        readAheadBytes += fits ? chunkBytes : 0;
+        return fits;
+    }
+
+    /** Undoes {@link #beginReadAhead}. */
+    public void endReadAhead(int chunkBytes) {
+        readAheadBytes -= chunkBytes;
+    }
+
+    /** Whether a read waits because this connection's own limit is reached. */
+    boolean holdsUpReads() {
+        return !waitingReads.isEmpty() && waitingBytes(waitingReads.element().isLong) >= maxBytes;
+    }
+
     /** Whether another upload may wait here, with what its window lets it send. */
     boolean mayBeginUpload() {
         return !uploads.isAnyWaiting() || !all.isFullOfRequests();
@@ -225,6 +246,7 @@ public final class ClientConnection implements AnswerRoom {
         try {
             eventLoop.execute(() -> {
                 waitingReads.add(new WaitingRead(isLong, retry));
+                all.waitingReads.incrementAndGet();
                 advance();
             });
         } catch (RejectedExecutionException e) {
@@ -375,6 +397,7 @@ public final class ClientConnection implements AnswerRoom {
 
     private void advanceReads() {
         while (!waitingReads.isEmpty() && hasRoom(waitingReads.element().isLong)) {
+            all.waitingReads.decrementAndGet();
             waitingReads.remove().retry.run();
         }
         // Sending a response or closing calls advance() again. Only the global limit needs a wakeup: other connections

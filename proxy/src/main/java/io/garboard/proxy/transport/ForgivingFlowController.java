@@ -6,9 +6,8 @@ import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2RemoteFlowController;
 import io.netty.handler.codec.http2.Http2Stream;
 import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Set;
-import java.util.function.BiPredicate;
+import java.util.stream.Stream;
 
 /**
  * Names the failure of what was still to be written when a stream was closed. The HTTP library takes any failure to write
@@ -33,8 +32,8 @@ final class ForgivingFlowController implements Http2RemoteFlowController {
     private final Http2RemoteFlowController delegate;
     private final Outflow sent;
 
-    /** The queued payloads that are worth taking back from a stalled client. */
-    private final Set<Forgiving> large = new LinkedHashSet<>();
+    /** The queued payloads that are worth taking back from a stalled client: large ones, and those beyond their window. */
+    private final Set<Forgiving> held = new LinkedHashSet<>();
 
     ForgivingFlowController(Http2RemoteFlowController delegate, Outflow sent) {
         this.delegate = delegate;
@@ -49,23 +48,25 @@ final class ForgivingFlowController implements Http2RemoteFlowController {
         delegate.addFlowControlled(stream, added);
     }
 
-    /**
-     * Returns the streams with a large payload that pass the test. Its number says for how many calls of this method the stream's own
-     * window has held the payload up.
-     */
-    List<Http2Stream> checkLarge(BiPredicate<Http2Stream, Integer> test) {
-        large.forEach(each -> each.blockedChecks += windowSize(each.stream) <= 0 ? 1 : 0);
-        return large.stream()
-                .filter(each -> test.test(each.stream, each.blockedChecks))
-                .map(each -> each.stream)
-                .distinct()
-                .toList();
+    /** Counts one check for each payload that its stream's own window holds up. */
+    void countBlocked() {
+        held.forEach(each -> each.blockedChecks += windowSize(each.stream) <= 0 ? 1 : 0);
+    }
+
+    /** The streams that have sent nothing for so many checks, oldest payload first. */
+    Stream<Http2Stream> blockedFor(int checks) {
+        return held.stream().filter(each -> each.blockedChecks >= checks).map(each -> each.stream);
+    }
+
+    Stream<Http2Stream> withLargePayload() {
+        return held.stream().filter(each -> each.large).map(each -> each.stream);
     }
 
     private final class Forgiving implements FlowControlled {
         private final Http2Stream stream;
         private final FlowControlled payload;
         private boolean tracked;
+        private boolean large;
         private int blockedChecks;
 
         /** Reported as queued, and not yet as left. The payload's size will not do: a merge after a failed write lowers it. */
@@ -83,14 +84,15 @@ final class ForgivingFlowController implements Http2RemoteFlowController {
         }
 
         private void track() {
-            if (!tracked && payload.size() >= StallMonitor.STALLED_BYTES) {
-                tracked = large.add(this);
+            large |= payload.size() >= StallMonitor.STALLED_BYTES;
+            if (!tracked && (large || payload.size() > windowSize(stream))) {
+                tracked = held.add(this);
             }
         }
 
         private void forget() {
             if (tracked) {
-                tracked = !large.remove(this);
+                tracked = !held.remove(this);
             }
         }
 

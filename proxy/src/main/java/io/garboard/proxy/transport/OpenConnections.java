@@ -4,6 +4,8 @@ import com.linecorp.armeria.server.ServerBuilder;
 import io.garboard.core.task.HeapBudget;
 import io.garboard.core.task.HeapBudget.Part;
 import io.garboard.proxy.ConnectionLimits;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.Channel;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -96,6 +98,14 @@ public final class OpenConnections {
     public void addListeningSocket(Channel socket) {
         listeningSockets.add(socket);
         var unused = socket.closeFuture().addListener(done -> listeningSockets.remove(socket));
+    }
+
+    /** Exports the connections and their buffers. All of these gauges are 0 once the clients have left. */
+    public void register(MeterRegistry registry) {
+        Gauge.builder("garboard_client_connections", open::size)
+                .description("Open connections to the client URLs.")
+                .register(registry);
+        buffers.register(registry);
     }
 
     ConnectionLimits limits() {

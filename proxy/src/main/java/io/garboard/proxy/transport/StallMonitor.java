@@ -111,13 +111,30 @@ final class StallMonitor {
         if (open == null || responses == null) {
             return 0;
         }
+        responses.countBlocked();
         // A slow reader may refill its window only every few seconds. A watch gets as long as its connection.
-        List<Http2Stream> stalled = responses.checkLarge((stream, blockedChecks) -> blockedChecks >= CHECKS_TO_CLOSE
-                || unreadChecks >= (stream.state().remoteSideOpen() ? CHECKS_TO_CLOSE : CHECKS_TO_RESET));
-        if (!all.isFullOfResponses()) {
-            return 0;
+        List<Http2Stream> paused =
+                responses.blockedFor(CHECKS_TO_CLOSE).distinct().toList();
+        int ended = 0;
+        if (all.isFullOfResponses()) {
+            List<Http2Stream> stalled = responses
+                    .withLargePayload()
+                    .filter(stream -> paused.contains(stream)
+                            || unreadChecks >= (stream.state().remoteSideOpen() ? CHECKS_TO_CLOSE : CHECKS_TO_RESET))
+                    .distinct()
+                    .toList();
+            stalled.forEach(open::reset);
+            ended = stalled.size();
         }
-        stalled.forEach(open::reset);
-        return stalled.size();
+        for (Http2Stream stream : paused) {
+            // A small unsent event is not worth a watch, unless the connection's own reads wait.
+            boolean needed = client.holdsUpReads()
+                    || (all.isFullOfResponses() && !stream.state().remoteSideOpen());
+            if (needed && stream.state() != Http2Stream.State.CLOSED) {
+                open.reset(stream);
+                ended++;
+            }
+        }
+        return ended;
     }
 }
