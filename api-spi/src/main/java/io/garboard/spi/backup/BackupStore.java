@@ -36,7 +36,11 @@ public interface BackupStore extends Closeable {
     /** Begins a file; nobody sees it before it is committed. */
     NewFile create(String name) throws IOException;
 
-    /** Reads a file from its beginning. */
+    /**
+     * Reads a file from its beginning.
+     *
+     * @throws ArchivedFileException if the file is in cold storage
+     */
     InputStream open(String name) throws IOException;
 
     /** All files that are committed, in the order of their names. */

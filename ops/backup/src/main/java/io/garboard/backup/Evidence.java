@@ -124,7 +124,7 @@ public final class Evidence {
                                 ? "the transfer ended after " + arrivedBytes + " bytes"
                                 : UnreadableBackupException.reason(transfer.failure))
                         + ". The file may be intact: fix the store, and try again",
-                failure);
+                transfer.failure == null ? failure : transfer.failure);
     }
 
     /** A file's bytes as the store has them. It remembers whether the store failed, which a decoder above it may hide. */

@@ -1,6 +1,7 @@
 package io.garboard.backup;
 
 import com.google.protobuf.ByteString;
+import io.garboard.spi.backup.ArchivedFileException;
 import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
 import java.time.Duration;
@@ -58,10 +59,16 @@ final class KeyCheck {
             return;
         }
         int count = 0;
+        int archived = 0;
         for (BackupHistory history : histories(timeline, started || gaps != seenGaps)) {
             for (BackupFile file : KeySamples.of(history.files())) {
                 try {
                     check(history, file);
+                } catch (OutageException e) {
+                    if (!(e.getCause() instanceof ArchivedFileException)) {
+                        throw e;
+                    }
+                    archived++;
                 } catch (UnreadableBackupException e) {
                     if (!(e.getCause() instanceof MissingKeyException)) {
                         // Retention may have deleted it since the listing. One bad file must not stop the check.
@@ -71,6 +78,9 @@ final class KeyCheck {
                     }
                 }
             }
+        }
+        if (archived > 0) {
+            LOG.warn("backup: cannot check the keys of {} archived files; keep their keys until they expire", archived);
         }
         unreadable = count;
         seenGaps = gaps;

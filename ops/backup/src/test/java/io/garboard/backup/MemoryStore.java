@@ -1,13 +1,16 @@
 package io.garboard.backup;
 
+import io.garboard.spi.backup.ArchivedFileException;
 import io.garboard.spi.backup.BackupStore;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.HashSet;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
 
 /** Files in memory, in a store that can be down. */
@@ -21,13 +24,18 @@ final class MemoryStore implements BackupStore {
     /** Whether it lists nothing. */
     boolean hidesFiles;
 
+    final Set<String> archived = new HashSet<>();
+
     int pageFiles = 1000;
     long requests;
     /** What happens while a full file is on its way. */
     Runnable meanwhile = () -> {};
 
     /** What a file has, down or not. */
-    byte[] content(String name) throws FileNotFoundException {
+    byte[] content(String name) throws IOException {
+        if (archived.contains(name)) {
+            throw new ArchivedFileException(name + " is archived");
+        }
         byte[] file = files.get(name);
         if (file == null) {
             throw new FileNotFoundException(name);

@@ -11,6 +11,7 @@ import io.garboard.encryption.keyring.KeyringEditor;
 import io.garboard.encryption.member.StateDecryption;
 import io.garboard.etcd.rpc.PutRequest;
 import io.garboard.spi.backup.BackupStore;
+import io.garboard.spi.encryption.KeyServiceException;
 import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -57,6 +58,7 @@ class OutageTest implements TestRestore.Restorer {
     private SteppedCluster cluster;
     private KeyServices keys;
     private BackupTask task;
+    private boolean keyIsGone;
 
     /** Two chains, so that a restore has an older one to fall back on. */
     @BeforeEach
@@ -205,6 +207,32 @@ class OutageTest implements TestRestore.Restorer {
         assertThatThrownBy(() -> read(plan)).isInstanceOf(OutageException.class);
     }
 
+    @Test
+    void anArchivedBackupDoesNotStopTheCheckOfLaterKeys() throws Exception {
+        run.store.archived.add(run.store.files.keySet().stream()
+                .filter(name -> name.contains("_full_"))
+                .findFirst()
+                .orElseThrow());
+        task.tests.step();
+        task.tests.step();
+        task.keys.step();
+        assertThat(task.unreadableFiles()).isZero();
+
+        keyIsGone = true;
+        run.now = run.now.plus(CONFIG.testEvery());
+        task.keys.step();
+        assertThat(task.unreadableFiles()).isPositive();
+    }
+
+    @Test
+    void anArchivedNewestBackupFailsTheRestoreAndTheSelfTest() throws Exception {
+        RestorePlan plan = newest();
+        run.store.archived.add(plan.chain().get(0).name() + ".aes");
+
+        assertThatThrownBy(() -> read(plan)).isInstanceOf(OutageException.class).hasMessageContaining("is archived");
+        assertThat(check()).isFalse();
+    }
+
     private StateDecryption decryption(EncryptionState state) throws IOException {
         return Evidence.unwrap(
                 keys, () -> StateDecryption.of(state, new KeyringEditor(keys, new SecureRandom(), () -> run.now)));
@@ -231,6 +259,10 @@ class OutageTest implements TestRestore.Restorer {
 
     @Override
     public void unwrap(ByteString keyring) throws IOException {
+        if (keyIsGone) {
+            throw new MissingKeyException(
+                    "the key is gone", new KeyServiceException(KeyServiceException.Kind.WRONG_KEY, "gone"));
+        }
         var unused = decryption(EncryptionState.parseFrom(keyring));
     }
 }

@@ -28,8 +28,10 @@ final class S3Download extends InputStream {
     S3Download(S3Store store, String key) throws IOException {
         this.store = store;
         this.key = key;
-        this.content = store.call(key + " cannot be read", () -> store.client()
-                .getObject(request -> request.bucket(store.bucket()).key(key)));
+        this.content = store.call(
+                key + " cannot be read",
+                client -> client.getObject(
+                        request -> request.bucket(store.bucket()).key(key)));
         this.etag = content.response().eTag();
         this.sizeBytes = Objects.requireNonNullElse(content.response().contentLength(), -1L);
     }
@@ -67,8 +69,9 @@ final class S3Download extends InputStream {
     }
 
     private void resume() throws IOException {
-        content = store.call(key + " cannot be resumed at byte " + position, () -> store.client()
-                .getObject(request -> request.bucket(store.bucket())
+        content = store.call(
+                key + " cannot be resumed at byte " + position,
+                client -> client.getObject(request -> request.bucket(store.bucket())
                         .key(key)
                         .ifMatch(etag)
                         .range(position == 0 ? null : "bytes=" + position + "-")));

@@ -1,5 +1,6 @@
 package io.garboard.backup.s3;
 
+import io.garboard.spi.backup.ArchivedFileException;
 import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
 import java.io.InputStream;
@@ -7,25 +8,29 @@ import java.io.UncheckedIOException;
 import java.nio.file.NoSuchFileException;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import software.amazon.awssdk.core.exception.ApiCallTimeoutException;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.InvalidObjectStateException;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
 import software.amazon.awssdk.services.s3.model.S3Object;
 
 /** Objects whose keys are a prefix and the name. Any thread. */
-record S3Store(S3Client client, String bucket, String prefix) implements BackupStore {
+record S3Store(RegionalClient s3, String bucket, String prefix, UploadEncryption encryption) implements BackupStore {
 
     /** Tells what went wrong in one sentence, and keeps the rest as the cause. */
-    <T> T call(String what, Supplier<T> request) throws IOException {
+    <T> T call(String what, Function<S3Client, T> request) throws IOException {
         try {
-            return request.get();
+            return s3.call(request);
         } catch (ApiCallTimeoutException e) {
             throw new IOException(
                     "S3 bucket " + bucket + ": " + what + ": the request timed out (" + e.rawMessage()
                             + "); check the S3 server and the network, or raise store." + S3StoreProvider.CALL_TIMEOUT,
                     e);
+        } catch (InvalidObjectStateException e) {
+            throw new ArchivedFileException("S3 bucket " + bucket + ": " + what
+                    + ": the object is archived; retrieve it with 'aws s3api restore-object'");
         } catch (SdkException | UncheckedIOException e) {
             throw new IOException("S3 bucket " + bucket + ": " + what + ": " + e.getMessage(), e);
         }
@@ -78,7 +83,7 @@ record S3Store(S3Client client, String bucket, String prefix) implements BackupS
     private Optional<String> firstKey(String under) throws IOException {
         return call(
                 "its objects cannot be listed",
-                () ->
+                client ->
                         client
                                 .listObjectsV2Paginator(request ->
                                         request.bucket(bucket).prefix(under).maxKeys(1))
@@ -92,16 +97,14 @@ record S3Store(S3Client client, String bucket, String prefix) implements BackupS
     public List<StoredFile> list() throws IOException {
         String listed = listedPrefix();
         return call(
-                "its objects cannot be listed",
-                () ->
-                        client
-                                .listObjectsV2Paginator(
-                                        request -> request.bucket(bucket).prefix(listed))
-                                .contents()
-                                .stream()
-                                .map(object -> new StoredFile(object.key().substring(listed.length()), object.size()))
-                                .filter(file -> !file.name().contains("/"))
-                                .toList());
+                "its objects cannot be listed", client -> client
+                        .listObjectsV2Paginator(
+                                request -> request.bucket(bucket).prefix(listed).delimiter("/"))
+                        .contents()
+                        .stream()
+                        .map(object -> new StoredFile(object.key().substring(listed.length()), object.size()))
+                        .filter(file -> !file.name().contains("/"))
+                        .toList());
     }
 
     @Override
@@ -111,10 +114,12 @@ record S3Store(S3Client client, String bucket, String prefix) implements BackupS
             return BackupStore.super.listAfter(name);
         }
         String listed = listedPrefix();
-        return call("its objects cannot be listed", () -> {
+        return call("its objects cannot be listed", client -> {
             // A truncated response can be empty, as among the delete markers of a versioned bucket.
-            for (var response : client.listObjectsV2Paginator(request ->
-                    request.bucket(bucket).prefix(listed).startAfter(name.isEmpty() ? null : listed + name))) {
+            for (var response : client.listObjectsV2Paginator(request -> request.bucket(bucket)
+                    .prefix(listed)
+                    .delimiter("/")
+                    .startAfter(name.isEmpty() ? null : listed + name))) {
                 List<StoredFile> files = response.contents().stream()
                         .map(object -> new StoredFile(object.key().substring(listed.length()), object.size()))
                         // For servers that ignore start-after.
@@ -138,11 +143,11 @@ record S3Store(S3Client client, String bucket, String prefix) implements BackupS
     public void delete(String name) throws IOException {
         var unused = call(
                 name + " cannot be deleted",
-                () -> client.deleteObject(request -> request.bucket(bucket).key(key(name))));
+                client -> client.deleteObject(request -> request.bucket(bucket).key(key(name))));
     }
 
     @Override
     public void close() {
-        client.close();
+        s3.close();
     }
 }

@@ -64,7 +64,7 @@ public final class S3StoreProvider implements BackupStoreProvider {
         this(System.getenv());
     }
 
-    /** {@code environment} names the HTTP proxy. */
+    /** {@code environment} names the HTTP proxy and the region. */
     S3StoreProvider(Map<String, String> environment) {
         this.environment = environment;
     }
@@ -76,7 +76,18 @@ public final class S3StoreProvider implements BackupStoreProvider {
 
     @Override
     public Set<String> options() {
-        return Set.of(BUCKET, PREFIX, REGION, ENDPOINT, PATH_STYLE, CA_FILE, CREDENTIALS_FILE, PROFILE, CALL_TIMEOUT);
+        return Set.of(
+                BUCKET,
+                PREFIX,
+                REGION,
+                ENDPOINT,
+                PATH_STYLE,
+                CA_FILE,
+                CREDENTIALS_FILE,
+                PROFILE,
+                CALL_TIMEOUT,
+                UploadEncryption.ALGORITHM,
+                UploadEncryption.KMS_KEY_ID);
     }
 
     @Override
@@ -86,10 +97,12 @@ public final class S3StoreProvider implements BackupStoreProvider {
             throw new IOException("an S3 backup store needs '" + BUCKET + "'");
         }
         String prefix = options.getOrDefault(PREFIX, "");
-        return new S3Store(client(options), bucket, prefix.isEmpty() || prefix.endsWith("/") ? prefix : prefix + "/");
+        UploadEncryption encryption = UploadEncryption.of(options);
+        return new S3Store(
+                client(options), bucket, prefix.isEmpty() || prefix.endsWith("/") ? prefix : prefix + "/", encryption);
     }
 
-    private S3Client client(Map<String, String> options) throws IOException {
+    private RegionalClient client(Map<String, String> options) throws IOException {
         String endpoint = options.getOrDefault(ENDPOINT, "");
         String region = options.getOrDefault(REGION, "");
         URI target = uri(
@@ -120,7 +133,12 @@ public final class S3StoreProvider implements BackupStoreProvider {
             builder.region(region.isEmpty() ? Region.US_EAST_1 : Region.of(region));
         }
         try {
-            return builder.build();
+            // Without an endpoint, the SDK reads the variable itself.
+            return new RegionalClient(
+                    builder,
+                    region.isEmpty() && !endpoint.isEmpty()
+                            ? environment.getOrDefault("AWS_REGION", "").strip()
+                            : "");
         } catch (SdkException e) {
             throw new IOException("an S3 backup store cannot be opened: " + e.getMessage(), e);
         }

@@ -62,16 +62,17 @@ final class S3Upload extends BackupStore.NewFile {
     private void sendPart() throws IOException {
         String upload = uploadId;
         if (upload == null) {
-            upload = store.call(key + " failed to start uploading", () -> store.client()
-                    .createMultipartUpload(
-                            request -> request.bucket(store.bucket()).key(key))
+            upload = store.call(key + " failed to start uploading", client -> client.createMultipartUpload(
+                            request -> request.bucket(store.bucket())
+                                    .key(key)
+                                    .serverSideEncryption(store.encryption().algorithm())
+                                    .ssekmsKeyId(store.encryption().kmsKeyId()))
                     .uploadId());
             uploadId = upload;
         }
         String id = upload;
         int number = parts.size() + 1;
-        String etag = store.call("part " + number + " of " + key + " failed to upload", () -> store.client()
-                .uploadPart(
+        String etag = store.call("part " + number + " of " + key + " failed to upload", client -> client.uploadPart(
                         request -> request.bucket(store.bucket())
                                 .key(key)
                                 .uploadId(id)
@@ -101,15 +102,22 @@ final class S3Upload extends BackupStore.NewFile {
     @Override
     public void commit() throws IOException {
         if (uploadId == null) {
-            var unused = store.call(key + " failed to upload", () -> store.client()
-                    .putObject(
-                            request -> request.bucket(store.bucket()).key(key).contentMD5(md5()), content()));
+            var unused = store.call(
+                    key + " failed to upload",
+                    client -> client.putObject(
+                            request -> request.bucket(store.bucket())
+                                    .key(key)
+                                    .serverSideEncryption(store.encryption().algorithm())
+                                    .ssekmsKeyId(store.encryption().kmsKeyId())
+                                    .contentMD5(md5()),
+                            content()));
             return;
         }
         sendPart();
         String id = uploadId;
-        var unused = store.call(key + " failed to finish uploading", () -> store.client()
-                .completeMultipartUpload(request ->
+        var unused = store.call(
+                key + " failed to finish uploading",
+                client -> client.completeMultipartUpload(request ->
                         request.bucket(store.bucket()).key(key).uploadId(id).multipartUpload(all -> all.parts(parts))));
         uploadId = null;
     }
@@ -119,8 +127,9 @@ final class S3Upload extends BackupStore.NewFile {
         String id = uploadId;
         if (id != null) {
             uploadId = null;
-            var unused = store.call(key + " failed to abort its multipart upload", () -> store.client()
-                    .abortMultipartUpload(
+            var unused = store.call(
+                    key + " failed to abort its multipart upload",
+                    client -> client.abortMultipartUpload(
                             request -> request.bucket(store.bucket()).key(key).uploadId(id)));
         }
     }

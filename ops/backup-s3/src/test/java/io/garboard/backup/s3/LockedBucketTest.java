@@ -9,6 +9,7 @@ import io.garboard.spi.backup.BackupStore.NewFile;
 import io.garboard.tck.backup.BackupStoreTck;
 import java.io.File;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.URI;
@@ -16,6 +17,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Base64;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -26,6 +29,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
 import software.amazon.awssdk.core.exception.SdkException;
@@ -99,6 +104,10 @@ class LockedBucketTest extends BackupStoreTck {
                     directory.resolve("data").toString());
             start.environment().putAll(Map.of("MINIO_ROOT_USER", USER, "MINIO_ROOT_PASSWORD", PASSWORD));
             start.environment().putAll(Map.of("MINIO_BROWSER", "off", "HOME", directory.toString()));
+            start.environment()
+                    .put(
+                            "MINIO_KMS_SECRET_KEY",
+                            "test-key:" + Base64.getEncoder().encodeToString(new byte[32]));
             minio = start.redirectErrorStream(true)
                     .redirectOutput(directory.resolve("log").toFile())
                     .start();
@@ -151,17 +160,41 @@ class LockedBucketTest extends BackupStoreTck {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({"AES256, '', AES256, 1", "aws:kms, test-key, aws:kms, 1", "'', test-key, aws:kms, 17000000"})
+    void uploadsAskForServerSideEncryption(String algorithm, String key, String expected, int sizeBytes)
+            throws IOException {
+        Map<String, String> options = options(prefix);
+        options.putAll(Map.of("serverSideEncryption", algorithm, "kmsKeyId", key));
+        try (BackupStore store = new S3StoreProvider().open(options)) {
+            try (NewFile file = store.create("a")) {
+                file.write(new byte[sizeBytes]);
+                file.commit();
+            }
+            try (InputStream file = store.open("a")) {
+                assertThat(file.readAllBytes()).isEqualTo(new byte[sizeBytes]);
+            }
+            assertThat(store.list()).containsExactly(new BackupStore.StoredFile("a", sizeBytes));
+        }
+        var object = client.headObject(request -> request.bucket(BUCKET).key(prefix + "/a"));
+        assertThat(object.serverSideEncryptionAsString()).isEqualTo(expected);
+        assertThat(object.ssekmsKeyId()).isEqualTo(key.isEmpty() ? null : "arn:aws:kms:" + key);
+    }
+
     private static BackupStore open(String under) throws IOException {
-        return new S3StoreProvider()
-                .open(Map.of(
-                        "bucket",
-                        BUCKET,
-                        "prefix",
-                        under,
-                        "endpoint",
-                        endpoint.toString(),
-                        "credentialsFile",
-                        directory.resolve("credentials").toString()));
+        return new S3StoreProvider().open(options(under));
+    }
+
+    private static Map<String, String> options(String under) {
+        return new HashMap<>(Map.of(
+                "bucket",
+                BUCKET,
+                "prefix",
+                under,
+                "endpoint",
+                endpoint.toString(),
+                "credentialsFile",
+                directory.resolve("credentials").toString()));
     }
 
     /** What retention deletes is gone for the store; whoever looks for it in the bucket still has it. */

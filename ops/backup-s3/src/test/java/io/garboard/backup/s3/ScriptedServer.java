@@ -88,6 +88,11 @@ final class ScriptedServer implements AutoCloseable {
     }
 
     BackupStore openStore(Path directory, Map<String, String> more) throws IOException {
+        return openStore(directory, more, Map.of());
+    }
+
+    BackupStore openStore(Path directory, Map<String, String> more, Map<String, String> environment)
+            throws IOException {
         Path credentials = Files.writeString(
                 directory.resolve("credentials"), "[default]\naws_access_key_id=a\naws_secret_access_key=b\n");
         Map<String, String> options = new HashMap<>(Map.of(
@@ -98,7 +103,7 @@ final class ScriptedServer implements AutoCloseable {
                 "credentialsFile",
                 credentials.toString()));
         options.putAll(more);
-        return new S3StoreProvider().open(options);
+        return new S3StoreProvider(environment).open(options);
     }
 
     @Override

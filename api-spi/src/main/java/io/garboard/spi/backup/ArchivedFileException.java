@@ -1,0 +1,18 @@
+package io.garboard.spi.backup;
+
+import java.io.IOException;
+import java.io.Serial;
+
+/**
+ * A file is intact but in cold storage, and cannot be read until an operator retrieves it. The routine check of old backups' keys
+ * skips such a file. A restore that needs it fails with this message.
+ */
+public final class ArchivedFileException extends IOException {
+
+    @Serial
+    private static final long serialVersionUID = 1;
+
+    public ArchivedFileException(String message) {
+        super(message);
+    }
+}

@@ -1,0 +1,127 @@
+package io.garboard.backup.s3;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.garboard.spi.backup.ArchivedFileException;
+import io.garboard.spi.backup.BackupStore;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+final class S3RequestsTest {
+
+    private static final Map<String, String> PARIS = Map.of("AWS_REGION", "fr-par");
+
+    private final List<String> seen = new CopyOnWriteArrayList<>();
+    private final Path directory;
+
+    S3RequestsTest(@TempDir Path directory) {
+        this.directory = directory;
+    }
+
+    private static void refuse(ScriptedServer.Exchange exchange, int status, String code) throws IOException {
+        String body = "<Error><Code>" + code + "</Code><Message>" + code + "</Message></Error>";
+        exchange.respond(status, "x", body.length(), body);
+    }
+
+    private ScriptedServer serverIn(String region) throws IOException {
+        return new ScriptedServer(exchange -> {
+            String signed = exchange.header("Authorization").orElseThrow().split("/", -1)[2];
+            seen.add(signed);
+            if (signed.equals(region)) {
+                exchange.respond(204, "x", 0, "");
+            } else {
+                refuse(exchange, 400, "AuthorizationHeaderMalformed");
+            }
+        });
+    }
+
+    @Test
+    void awsRegionIsUsedOnceTheDefaultIsRefused() throws Exception {
+        try (ScriptedServer server = serverIn("fr-par");
+                BackupStore store = server.openStore(directory, Map.of(), PARIS)) {
+            store.delete("a");
+            store.delete("a");
+            assertThat(seen).containsExactly("us-east-1", "fr-par", "fr-par");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"fr-par", "", " ", "not a/region"})
+    void awsRegionDoesNotBreakAStoreThatTakesTheDefault(String variable) throws Exception {
+        try (ScriptedServer server = serverIn("us-east-1");
+                BackupStore store = server.openStore(directory, Map.of(), Map.of("AWS_REGION", variable))) {
+            store.delete("a");
+            assertThat(seen).containsExactly("us-east-1");
+        }
+    }
+
+    @Test
+    void aConfiguredRegionIsTheOnlyOneTried() throws Exception {
+        try (ScriptedServer server = serverIn("fr-par");
+                BackupStore store = server.openStore(directory, Map.of("region", "nl-ams"), PARIS)) {
+            assertThatThrownBy(() -> store.delete("a")).isInstanceOf(IOException.class);
+            assertThat(seen).containsExactly("nl-ams");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"fr-par", "not a/region"})
+    void anErrorNamesBothRegions(String variable) throws Exception {
+        try (ScriptedServer server = serverIn("nl-ams");
+                BackupStore store = server.openStore(directory, Map.of(), Map.of("AWS_REGION", variable))) {
+            assertThatThrownBy(() -> store.delete("a"))
+                    .isInstanceOf(IOException.class)
+                    .hasMessageContainingAll("us-east-1", variable, "store.region");
+        }
+    }
+
+    @Test
+    void listingsSkipFolders() throws Exception {
+        try (ScriptedServer server = new ScriptedServer(exchange -> {
+                    String request = exchange.head().get(0);
+                    seen.add(request);
+                    String body = "<ListBucketResult>"
+                            + (request.contains("continuation-token")
+                                    ? "<Contents><Key>b</Key><Size>1</Size></Contents>"
+                                    : "<IsTruncated>true</IsTruncated><NextContinuationToken>t</NextContinuationToken>"
+                                            + "<CommonPrefixes><Prefix>a/</Prefix></CommonPrefixes>")
+                            + "</ListBucketResult>";
+                    exchange.respond(200, "x", body.length(), body);
+                });
+                BackupStore store = server.openStore(directory, Map.of())) {
+            assertThat(store.list())
+                    .containsExactly(new BackupStore.StoredFile("b", 1))
+                    .isEqualTo(store.listAfter("").files());
+            assertThat(seen).hasSize(4).allMatch(request -> request.contains("delimiter=%2F"));
+        }
+    }
+
+    @Test
+    void anObjectInGlacierIsReportedAsArchived() throws Exception {
+        try (ScriptedServer server = new ScriptedServer(exchange -> refuse(exchange, 403, "InvalidObjectState"));
+                BackupStore store = server.openStore(directory, Map.of(), PARIS)) {
+            assertThatThrownBy(() -> store.open("a"))
+                    .isInstanceOf(ArchivedFileException.class)
+                    .hasMessageContaining("restore-object");
+        }
+    }
+
+    @Test
+    void wrongEncryptionOptionsAreNamed() throws Exception {
+        try (ScriptedServer server = serverIn("us-east-1")) {
+            assertThatThrownBy(() -> server.openStore(directory, Map.of("serverSideEncryption", "true")))
+                    .hasMessageContainingAll("serverSideEncryption", "aws:kms");
+            assertThatThrownBy(() ->
+                            server.openStore(directory, Map.of("serverSideEncryption", "AES256", "kmsKeyId", "k")))
+                    .hasMessageContaining("kmsKeyId");
+        }
+    }
+}
