@@ -33,6 +33,9 @@ import java.util.function.BooleanSupplier;
  *   <li>During each call, the thread's context class loader is the plug-in's.
  * </ul>
  *
+ * <h2>Memory</h2>
+ * Size caches and buffers by {@link StorageConfig#heapAllowanceBytes}.
+ *
  * <h2>Crashes</h2>
  * Garboard's WAL provides durability, so a commit need not fsync. After a crash of the process or the machine, the tables must
  * hold exactly the batches 1 to k, where k includes every batch that was committed before the last completed {@link #sync}. This
@@ -47,7 +50,8 @@ public interface StateMachineStorage extends AutoCloseable {
 
     /**
      * Applies the whole batch atomically. When it returns, every view opened from then on sees all of it; views opened
-     * before see none of it. An empty batch is legal and does nothing. The batch is not kept or changed.
+     * before see none of it. An empty batch is legal and does nothing. The backend must not change the batch or
+     * its arrays, and copies what it needs after the call.
      *
      * @throws StorageException FULL (nothing of it was applied), TRANSIENT (likewise), CORRUPT
      */
@@ -94,7 +98,7 @@ public interface StateMachineStorage extends AutoCloseable {
     /**
      * Returns some of the space of deleted rows to the file system, while reads and writes go on.
      *
-     * <p>The caller repeats it until it returns 0, with pauses of its own between the steps. One step frees, moves or
+     * <p>The caller repeats it until it returns 0, and need not pause between the steps. One step frees, moves or
      * copies about {@code stepBytesMax} bytes; an engine that can only rewrite its whole file does so in one step, but
      * without holding up the writer for the time that takes.
      *

@@ -33,6 +33,15 @@ public record StorageConfig(Path directory, List<Table> tables, long capacityByt
         }
     }
 
+    /**
+     * The Java heap that this backend may use for caches and work buffers, also while it reclaims space: a 32nd of the maximum heap.
+     * Each open backend gets this much. The batch being committed and the values returned do not count. The server does not enforce
+     * it, but sizes its own limits by the whole heap, so a backend that takes more can make the member run out of memory.
+     */
+    public long heapAllowanceBytes() {
+        return Runtime.getRuntime().maxMemory() / 32;
+    }
+
     /** Leaves out the options' values. */
     @Override
     public String toString() {

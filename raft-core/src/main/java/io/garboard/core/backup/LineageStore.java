@@ -7,6 +7,7 @@ import io.garboard.core.command.BackupLineage;
 import io.garboard.core.command.BackupMark;
 import io.garboard.core.command.BackupTimeline;
 import io.garboard.core.storage.BufferedStorage;
+import io.garboard.core.storage.DirectCommits;
 import io.garboard.core.storage.RowReader;
 import io.garboard.core.storage.Tables;
 import io.garboard.spi.storage.ReadView;
@@ -83,7 +84,7 @@ public final class LineageStore {
                 Tables.META,
                 ROW,
                 restored(lineage.addAllTimelines(replaced).build()).toByteArray());
-        engine.commit(batch);
+        DirectCommits.commit(engine, batch);
     }
 
     static BackupLineage restored(BackupLineage lineage) {

@@ -58,7 +58,7 @@ public final class ChecksummedStorage extends ForwardingStorage {
             if (hasChecksums && !isMarked) {
                 WriteBatch mark = new WriteBatch();
                 mark.put(Tables.META, MARK, MARK_VALUE);
-                engine.commit(mark);
+                DirectCommits.commit(engine, mark);
             }
             done = true;
             return hasChecksums ? new ChecksummedStorage(engine) : engine;

@@ -86,7 +86,7 @@ public final class EngineLoader {
         committed = CompletableFuture.runAsync(
                 () -> {
                     try {
-                        engine.commit(full);
+                        DirectCommits.commit(engine, full);
                     } catch (StorageException e) {
                         throw new CompletionException(e);
                     }

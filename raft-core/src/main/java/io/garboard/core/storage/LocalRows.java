@@ -59,7 +59,7 @@ public final class LocalRows {
                 }
             }
             if (!batch.isEmpty()) {
-                engine.commit(batch);
+                DirectCommits.commit(engine, batch);
             }
         } catch (StorageException e) {
             LOG.warn("failed to delete the stored key index: {}", e.getMessage());

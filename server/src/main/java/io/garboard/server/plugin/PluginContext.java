@@ -115,7 +115,9 @@ record PluginContext(ClassLoader loader) {
             return PluginFailures.ofStore(method.getName(), thrown);
         }
         return new IllegalStateException(
-                "plugin " + target.getClass().getName() + " failed in " + method.getName() + "()", thrown);
+                "plugin " + target.getClass().getName() + " failed in " + method.getName() + "()"
+                        + PluginFailures.missingClassRemedy(thrown),
+                thrown);
     }
 
     private <T> T callStore(String method, Call<T, IOException> call) throws IOException {

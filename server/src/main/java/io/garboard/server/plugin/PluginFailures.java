@@ -6,9 +6,16 @@ import io.garboard.spi.encryption.KeyServiceException;
 import io.garboard.spi.storage.StorageException;
 import io.garboard.spi.storage.StorageException.Kind;
 import java.io.IOException;
+import java.util.Objects;
+import java.util.stream.Stream;
 
 /** Translates whatever a plug-in throws into the checked exception of its SPI, so that callers need handle only that one. */
 final class PluginFailures {
+
+    static final String LIBRARY_REMEDY =
+            "If it belongs to a library, put the plugin's jar and the library's jars in one subdirectory of --plugin-dir";
+
+    private static final int CAUSES_MAX = 16;
 
     private PluginFailures() {}
 
@@ -19,21 +26,28 @@ final class PluginFailures {
         // Only at the start is the message sure to contain no value.
         boolean opens = method.equals("open");
         String text = "the backend threw " + (opens ? thrown : thrown.getClass().getName()) + " in " + method + "()";
+        String remedy = missingClassRemedy(thrown);
         if (opens) {
             return new StorageException(
-                    Kind.REFUSED, text + ": if it is a plugin, check that it was built for this release", thrown);
+                    Kind.REFUSED,
+                    text
+                            + (remedy.isEmpty()
+                                    ? ": if it is a plugin, check that it was built for this release"
+                                    : remedy),
+                    thrown);
         }
         boolean writes = method.equals("commit") || method.equals("sync") || method.equals("close");
         // Direct memory and threads come back, and these calls leave the rows as they are.
         return !writes && (thrown instanceof OutOfMemoryError || Supervisor.isThreadShortage(thrown))
                 ? new StorageException(Kind.TRANSIENT, text, thrown)
-                : new StorageException(Kind.CORRUPT, text, new UncheckedBackendFailure(thrown));
+                : new StorageException(Kind.CORRUPT, text + remedy, new UncheckedBackendFailure(thrown));
     }
 
     static IOException ofStore(String method, Throwable thrown) {
         return thrown instanceof IOException declared
                 ? declared
-                : new IOException("the backup store failed in " + method + "(): " + thrown, thrown);
+                : new IOException(
+                        "the backup store failed in " + method + "(): " + thrown + missingClassRemedy(thrown), thrown);
     }
 
     /** Leaves out the message, which could contain a key. */
@@ -45,7 +59,20 @@ final class PluginFailures {
                         "the key service threw "
                                 + (thrown instanceof LinkageError
                                         ? thrown
-                                        : thrown.getClass().getName()) + " in " + method + "()",
+                                        : thrown.getClass().getName()) + " in " + method + "()"
+                                + missingClassRemedy(thrown),
                         thrown instanceof LinkageError ? thrown : Supervisor.withoutMessage(thrown));
+    }
+
+    /** A suffix for the message; empty unless a class was not found. */
+    static String missingClassRemedy(Throwable thrown) {
+        return Stream.iterate(thrown, Objects::nonNull, Throwable::getCause)
+                .limit(CAUSES_MAX)
+                .filter(ClassNotFoundException.class::isInstance)
+                .findFirst()
+                .map(
+                        missing -> ": class " + missing.getMessage() + " is missing. " + LIBRARY_REMEDY
+                                + ". If it is the JDK's, set GARBOARD_JAVA_HOME to a full JDK. If it is Garboard's, build the plugin for this release")
+                .orElse("");
     }
 }

@@ -89,12 +89,15 @@ final class PluginFolder {
                 found.add(new Found<>(context.wrap(spi, provider), source));
             }
         } catch (ServiceConfigurationError | LinkageError e) {
-            throw new ConfigException("plugin " + source + " cannot be loaded: " + e.getMessage(), e);
+            throw new ConfigException(
+                    "plugin " + source + " cannot be loaded: " + e.getMessage() + PluginFailures.missingClassRemedy(e),
+                    e);
         }
         if (SPIS.stream().allMatch(any -> loader.findResource(SERVICES + any.getName()) == null)) {
             throw new ConfigException("plugin " + source
                     + " provides neither a backend, nor a key service, nor a backup store: in " + SERVICES
-                    + " it has none of " + SPIS.stream().map(Class::getName).collect(Collectors.joining(", ")));
+                    + " it has none of " + SPIS.stream().map(Class::getName).collect(Collectors.joining(", ")) + ". "
+                    + PluginFailures.LIBRARY_REMEDY);
         }
         return found;
     }

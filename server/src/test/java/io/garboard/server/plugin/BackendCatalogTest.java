@@ -9,10 +9,12 @@ import io.garboard.server.config.ConfigException;
 import io.garboard.spi.backup.BackupStoreProvider;
 import io.garboard.spi.encryption.KeyEncryptionServiceProvider;
 import io.garboard.spi.storage.StateMachineStorageProvider;
+import io.garboard.spi.storage.StorageConfig;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.jar.JarOutputStream;
 import java.util.zip.ZipEntry;
@@ -20,6 +22,8 @@ import javax.tools.JavaCompiler;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class BackendCatalogTest {
 
@@ -81,7 +85,8 @@ class BackendCatalogTest {
     @Test
     void aJarWithoutAnEngineIsRefused() throws Exception {
         jar(directory.resolve("x.jar"), Map.of());
-        assertThatThrownBy(() -> BackendCatalog.load(directory)).hasMessageContaining("provides neither a backend");
+        assertThatThrownBy(() -> BackendCatalog.load(directory))
+                .hasMessageContainingAll("provides neither a backend", "one subdirectory");
     }
 
     @Test
@@ -128,6 +133,41 @@ class BackendCatalogTest {
         BackupConfig config = BackupConfig.read(
                 Files.writeString(directory.resolve("backup.yaml"), "store: {type: tape, drive: 1}"), backups);
         assertThatThrownBy(() -> backups.open(config)).hasMessage("no tape in 1");
+    }
+
+    /** The jar lacks the class Library. */
+    @ParameterizedTest
+    @ValueSource(strings = {"constructor", "name", "open"})
+    void aMissingClassIsNamedWithItsRemedy(String place) throws Exception {
+        Path plugins = Files.createDirectory(directory.resolve("plugins"));
+        pluginJar(plugins.resolve("third.jar"), StateMachineStorageProvider.class, """
+                package plugged;
+                import io.garboard.spi.storage.*;
+                class Library {}
+                public class Provider implements StateMachineStorageProvider {
+                    static void at(String place) { if (place.equals("%s")) new Library(); }
+                    public Provider() { at("constructor"); }
+                    public String name() { at("name"); return "third"; }
+                    public java.util.List<StorageOption> options() { return java.util.List.of(); }
+                    public StateMachineStorage open(StorageConfig config) { at("open"); return null; }
+                }
+                """.formatted(place));
+
+        assertThatThrownBy(() -> BackendCatalog.load(plugins)
+                        .find("third")
+                        .open(new StorageConfig(directory, List.of(), 1, Map.of())))
+                .hasMessageContainingAll("plugged.Library", "one subdirectory", "GARBOARD_JAVA_HOME");
+    }
+
+    @Test
+    void everyKindOfPlugInNamesTheRemedyForAMissingClass() {
+        Throwable missing = new NoClassDefFoundError("a/B").initCause(new ClassNotFoundException("a.B"));
+
+        assertThat(List.<Exception>of(
+                        PluginFailures.ofBackend("commit", missing),
+                        PluginFailures.ofStore("list", missing),
+                        PluginFailures.ofKeyService("wrap", missing)))
+                .allSatisfy(failure -> assertThat(failure).hasMessageContainingAll("a.B", "one subdirectory"));
     }
 
     private void pluginJar(Path target, String name) throws Exception {

@@ -26,11 +26,6 @@ final class RocksStorageTest extends StateMachineStorageTck {
     }
 
     @Override
-    protected boolean supportsCopy() {
-        return false;
-    }
-
-    @Override
     protected Path mainFile(Path directory) throws IOException {
         try (Stream<Path> files = Files.list(directory.resolve("db"))) {
             return files.filter(file -> file.toString().endsWith(".sst"))

@@ -8,6 +8,7 @@ import io.garboard.core.membership.ClusterMembership;
 import io.garboard.core.node.NodeLog;
 import io.garboard.core.node.StateMachine;
 import io.garboard.core.storage.AppliedPosition;
+import io.garboard.core.storage.DirectCommits;
 import io.garboard.core.task.HeapShare;
 import io.garboard.core.wal.WalEnvironment;
 import io.garboard.core.wal.WalIdentity;
@@ -121,7 +122,7 @@ public final class LogBootstrap {
             ClusterMembership.putOrigin(batch, RestoreDigest.of(view) ^ (salt << 1));
         }
         new AppliedPosition(NodeLog.RESTORED.index(), NodeLog.RESTORED.term()).putTo(batch);
-        engine.commit(batch);
+        DirectCommits.commit(engine, batch);
         engine.sync();
     }
 

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.garboard.core.datadir.Markers;
 import io.garboard.core.storage.AppliedPosition;
+import io.garboard.core.storage.DirectCommits;
 import io.garboard.core.storage.LocalRows;
 import io.garboard.core.storage.Tables;
 import io.garboard.core.wal.UnusableDataException;
@@ -87,7 +88,7 @@ public final class WalBinding {
     private static void write(StateMachineStorage engine, String id) throws StorageException {
         WriteBatch batch = new WriteBatch();
         batch.put(Tables.META, LocalRows.walId(), id.getBytes(US_ASCII));
-        engine.commit(batch);
+        DirectCommits.commit(engine, batch);
     }
 
     static IOException mismatch(Markers.Wal wal) {

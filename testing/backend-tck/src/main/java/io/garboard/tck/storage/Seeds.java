@@ -1,6 +1,5 @@
 package io.garboard.tck.storage;
 
-import java.nio.file.Path;
 import java.util.SplittableRandom;
 
 /**
@@ -36,8 +35,8 @@ record Seeds(Class<?> testClass) {
     }
 
     private String command(long seed) {
-        return "mvn -pl " + Path.of("").toAbsolutePath().getFileName() + " -am test -Dtest=" + testClass.getSimpleName()
-                + " -Dsurefire.failIfNoSpecifiedTests=false -Dseed=" + seed;
+        return "mvn test -Dtest=" + testClass.getSimpleName() + " -Dsurefire.failIfNoSpecifiedTests=false -Dseed="
+                + seed;
     }
 
     static byte[] bytes(SplittableRandom random, int length) {

@@ -51,9 +51,12 @@ public abstract class StateMachineStorageTck {
         return provider().options().stream().collect(Collectors.toMap(StorageOption::name, option -> "~ no value ~"));
     }
 
-    /** Whether the backend implements the optional {@code copyTo}. If not, it must refuse the call. */
+    /**
+     * Whether the backend implements the optional {@code copyTo}; by default, whether it overrides that method. Return false if it
+     * overrides it only to refuse the call.
+     */
     protected boolean supportsCopy() {
-        return true;
+        return CopySupport.isImplemented(provider(), options());
     }
 
     /** A file with rows of the closed storage in {@code directory}, to be corrupted. By default the largest there. */
