@@ -67,7 +67,8 @@ final class KeyStoreKeyService implements KeyEncryptionService {
                         .setNameFormat("keystore")
                         .setDaemon(true)
                         .build());
-        pool.allowCoreThreadTimeOut(true);
+        // Started now and kept, so that calls go on while no thread can be started.
+        pool.prestartAllCoreThreads();
         this.calls = pool;
     }
 

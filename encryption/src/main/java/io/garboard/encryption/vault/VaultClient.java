@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -36,6 +37,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Certificates are read with the first call, so a file that is not there yet is no reason not to start.
  */
 final class VaultClient {
+
+    /** Not the shared pool, whose threads wait for these. */
+    private static final Executor HTTP_THREADS = ProcessThreads.pool("vault-http", Integer.MAX_VALUE);
 
     interface Tokens {
         /** Empty for none. */
@@ -125,7 +129,7 @@ final class VaultClient {
                     // With its own pool, one thread that cannot be started ends the client for good. The future keeps a
                     // task's
                     // failure from halting the process: the request times out instead.
-                    .executor(task -> ProcessThreads.shared().execute(new FutureTask<>(task, true)))
+                    .executor(task -> HTTP_THREADS.execute(new FutureTask<>(task, true)))
                     // A standby sends its clients to the active node.
                     .followRedirects(HttpClient.Redirect.NORMAL)
                     .connectTimeout(Duration.ofMillis(timeoutMillis));

@@ -160,9 +160,10 @@ final class RangeReader {
             leftRows = range.getCountOnly() ? 0 : Math.min(leftRows, count);
         }
         List<ByteString> rows = page.getKvsList();
-        isCountCostly |=
-                (buffer == null ? rows.size() > FEW_KEYS : kv.countsByScanning() && buffer.keptRows() > FEW_KEYS)
-                        && !range.getKeysOnly();
+        isCountCostly |= (buffer == null
+                        ? rows.size() > FEW_KEYS
+                        : kv.countsByScanning() && (buffer.keptRows() > FEW_KEYS || limitBytes < targetBytes))
+                && !range.getKeysOnly();
         if (buffer == null) {
             advance(
                     rows.size(),

@@ -222,9 +222,11 @@ public final class ClientConnection implements AnswerRoom {
         readAheadBytes -= chunkBytes;
     }
 
-    /** Whether a read waits because this connection's own limit is reached. */
-    boolean holdsUpReads() {
-        return !waitingReads.isEmpty() && waitingBytes(waitingReads.element().isLong) >= maxBytes;
+    /** Whether paused streams with so many unsent bytes are why reads wait. Other responses drain by themselves. */
+    boolean areReadsHeldUpBy(long pausedBytes) {
+        return all.isFullOfResponses()
+                ? pausedBytes >= maxBytes / 4
+                : pausedBytes >= maxBytes && !waitingReads.isEmpty();
     }
 
     /** Whether another upload may wait here, with what its window lets it send. */

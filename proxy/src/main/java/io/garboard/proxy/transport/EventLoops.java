@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 /** The threads that serve connections, and those that accept them. */
 public final class EventLoops {
 
-    private static final long PROBE_SECONDS = 10;
+    private static final long PROBE_SECONDS = 2;
 
     private final EventLoopGroup group;
 

@@ -5,7 +5,9 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2RemoteFlowController;
 import io.netty.handler.codec.http2.Http2Stream;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -53,9 +55,13 @@ final class ForgivingFlowController implements Http2RemoteFlowController {
         held.forEach(each -> each.blockedChecks += windowSize(each.stream) <= 0 ? 1 : 0);
     }
 
-    /** The streams that have sent nothing for so many checks, oldest payload first. */
-    Stream<Http2Stream> blockedFor(int checks) {
-        return held.stream().filter(each -> each.blockedChecks >= checks).map(each -> each.stream);
+    /** The unsent bytes of each stream that has sent nothing for so many checks, oldest payload first. */
+    Map<Http2Stream, Long> blockedFor(int checks) {
+        Map<Http2Stream, Long> bytes = new LinkedHashMap<>();
+        held.stream()
+                .filter(each -> each.blockedChecks >= checks)
+                .forEach(each -> bytes.merge(each.stream, (long) each.countedBytes, Long::sum));
+        return bytes;
     }
 
     Stream<Http2Stream> withLargePayload() {

@@ -2,7 +2,9 @@ package io.garboard.proxy.transport;
 
 import io.netty.channel.Channel;
 import io.netty.handler.codec.http2.Http2Stream;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -113,25 +115,26 @@ final class StallMonitor {
         }
         responses.countBlocked();
         // A slow reader may refill its window only every few seconds. A watch gets as long as its connection.
-        List<Http2Stream> paused =
-                responses.blockedFor(CHECKS_TO_CLOSE).distinct().toList();
+        Map<Http2Stream, Long> paused = responses.blockedFor(CHECKS_TO_CLOSE);
         int ended = 0;
         if (all.isFullOfResponses()) {
             List<Http2Stream> stalled = responses
                     .withLargePayload()
-                    .filter(stream -> paused.contains(stream)
+                    .filter(stream -> paused.containsKey(stream)
                             || unreadChecks >= (stream.state().remoteSideOpen() ? CHECKS_TO_CLOSE : CHECKS_TO_RESET))
                     .distinct()
                     .toList();
             stalled.forEach(open::reset);
+            stalled.forEach(paused::remove);
             ended = stalled.size();
         }
-        for (Http2Stream stream : paused) {
-            // A small unsent event is not worth a watch, unless the connection's own reads wait.
-            boolean needed = client.holdsUpReads()
-                    || (all.isFullOfResponses() && !stream.state().remoteSideOpen());
-            if (needed && stream.state() != Http2Stream.State.CLOSED) {
-                open.reset(stream);
+        long pausedBytes = paused.values().stream().mapToLong(Long::longValue).sum();
+        for (var largest : paused.entrySet().stream()
+                .sorted(Map.Entry.comparingByValue(Comparator.reverseOrder()))
+                .toList()) {
+            if (client.areReadsHeldUpBy(pausedBytes)) {
+                open.reset(largest.getKey());
+                pausedBytes -= largest.getValue();
                 ended++;
             }
         }

@@ -19,7 +19,7 @@ public final class UncheckedBackendFailure extends RuntimeException {
     }
 
     /** Throws the unchecked failure behind {@code failure}, if there is one. */
-    public static void rethrow(StorageException failure) {
+    public static void rethrow(Exception failure) {
         if (failure.getCause() instanceof UncheckedBackendFailure unchecked) {
             throw unchecked;
         }

@@ -2,6 +2,7 @@ package io.garboard.core.watch;
 
 import io.garboard.core.node.FaultHandler;
 import io.garboard.core.task.MemberThreads;
+import io.garboard.core.task.StallDetector;
 import io.garboard.core.task.Worker;
 import io.garboard.spi.storage.StorageException;
 import java.util.ArrayDeque;
@@ -15,11 +16,18 @@ final class WatchReads {
     private static final long RETRY_NANOS = 10_000_000;
     private static final long CLOSE_MILLIS = 5_000;
 
+    /** A task must not last as long as a backlog does, or the pool would look stalled. */
+    private static final int READS_PER_TASK = 64;
+
     interface Read {
         void run() throws StorageException;
     }
 
     private final FaultHandler faults;
+
+    /** Counts reads: the pool would take each retry for progress. */
+    private volatile StallDetector stalls = new StallDetector("watch-read");
+
     private volatile @Nullable Worker worker;
 
     WatchReads(FaultHandler faults) {
@@ -27,10 +35,12 @@ final class WatchReads {
     }
 
     void start(MemberThreads threads) {
+        stalls = threads.stallDetector("watch-read");
         worker = threads.worker("watch-read", THREADS, Integer.MAX_VALUE);
     }
 
     void close() {
+        stalls.close();
         Worker running = worker;
         if (running != null) {
             running.close(CLOSE_MILLIS);
@@ -49,6 +59,7 @@ final class WatchReads {
                 read.run();
                 return;
             }
+            stalls.begin();
             synchronized (this) {
                 if (threads == THREADS_PER_LANE) {
                     waiting.add(read);
@@ -60,9 +71,16 @@ final class WatchReads {
         }
 
         private void drain(Worker pool, Read first) {
+            int reads = 0;
             for (Read read = first; read != null && !pool.isClosed(); read = next()) {
+                if (++reads > READS_PER_TASK) {
+                    Read later = read;
+                    pool.executeAfter(0, () -> drain(pool, later));
+                    return;
+                }
                 try {
                     read.run();
+                    stalls.complete();
                 } catch (StorageException | RuntimeException e) {
                     Read failed = read;
                     if (e instanceof StorageException error && error.kind() == StorageException.Kind.TRANSIENT) {

@@ -7,10 +7,12 @@ import ch.qos.logback.core.rolling.RollingFileAppender;
 import ch.qos.logback.core.rolling.RollingPolicyBase;
 import ch.qos.logback.core.rolling.RolloverFailure;
 import ch.qos.logback.core.rolling.TriggeringPolicyBase;
+import io.garboard.core.task.ProcessThreads;
 import io.garboard.server.config.LoggingConfig.Rotation;
 import java.io.File;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.nio.channels.Channels;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -105,7 +107,7 @@ final class OldLogFiles extends RollingPolicyBase {
             failedAtBytes = new File(getActiveFileName()).length();
             throw new RolloverFailure("failed to rotate log file " + getActiveFileName(), e);
         }
-        context.getExecutorService().execute(this::tidy);
+        ProcessThreads.shared().execute(this::tidy);
     }
 
     /** Renames the active file, and creates an empty one with the same permissions. */
@@ -136,7 +138,7 @@ final class OldLogFiles extends RollingPolicyBase {
                     compress(file);
                 }
             }
-        } catch (IOException e) {
+        } catch (IOException | UncheckedIOException e) {
             log.atWarn().addKeyValue("error", e).log("failed to clean up old log files");
         }
     }

@@ -21,6 +21,9 @@ public final class ProcessThreads {
 
     private static final Worker SHARED = pool("shared", Integer.MAX_VALUE);
 
+    /** Apart from the shared pool, so that a blocked poller holds up no health probe during a thread shortage. */
+    private static final Worker DELAYED = pool("delayed", Integer.MAX_VALUE);
+
     private ProcessThreads() {}
 
     /** Starts the threads of this class, and the JDK's for the timeouts of futures, before a shortage can prevent it. */
@@ -35,9 +38,9 @@ public final class ProcessThreads {
         return SHARED;
     }
 
-    /** Runs each task on the {@link #shared} pool after a delay. */
+    /** Runs each task after a delay. */
     public static Executor delayed(long delay, TimeUnit unit) {
-        return task -> SHARED.executeAfter(unit.toNanos(delay), task);
+        return task -> DELAYED.executeAfter(unit.toNanos(delay), task);
     }
 
     /** A pool with an unbounded queue. The caller closes it. */

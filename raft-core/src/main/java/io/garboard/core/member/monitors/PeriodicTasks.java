@@ -25,6 +25,7 @@ import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
 import io.garboard.core.storage.BufferedStorage;
 import io.garboard.core.storage.EngineScrub;
+import io.garboard.core.storage.UncheckedBackendFailure;
 import io.garboard.etcd.mvcc.KeyValue;
 import io.garboard.etcd.rpc.CompactionRequest;
 import io.garboard.etcd.rpc.CompactionResponse;
@@ -164,6 +165,7 @@ public final class PeriodicTasks {
             }
             return false;
         } catch (StorageException | InvalidProtocolBufferException e) {
+            UncheckedBackendFailure.rethrow(e);
             LOG.warn("lease expiry is postponed, failed to read the migration marker: {}", e.getMessage());
             return true;
         }

@@ -97,19 +97,16 @@ final class Authenticator {
             return;
         }
         AuthState state = authorization.state();
-        boolean matches = false;
-        try {
-            User user = state.users().get(request.getName());
-            boolean hasPassword = user != null && !user.getOptions().getNoPassword();
-            byte[] hash = user != null && hasPassword ? user.getPassword().toByteArray() : dummyHash();
-            matches = config.passwords().matches(request.getPassword(), hash) && hasPassword;
-        } finally {
-            for (Login login : batch.finish()) {
-                if (matches) {
-                    issueToken(login.context, request, state, login.callback);
-                } else {
-                    login.callback.fail(EtcdError.AUTH_FAILED);
-                }
+
+        User user = state.users().get(request.getName());
+        boolean hasPassword = user != null && !user.getOptions().getNoPassword();
+        byte[] hash = user != null && hasPassword ? user.getPassword().toByteArray() : dummyHash();
+        boolean matches = config.passwords().matches(request.getPassword(), hash) && hasPassword;
+        for (Login login : batch.finish()) {
+            if (matches) {
+                login.callback.runOrFail(() -> issueToken(login.context, request, state, login.callback));
+            } else {
+                login.callback.fail(EtcdError.AUTH_FAILED);
             }
         }
     }

@@ -3,7 +3,9 @@ package io.garboard.core.member.space;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.service.ResponseCallback;
 import io.garboard.core.storage.BufferedStorage;
+import io.garboard.core.storage.UncheckedBackendFailure;
 import io.garboard.core.task.MemberThreads;
+import io.garboard.core.task.Supervisor;
 import io.garboard.core.task.Worker;
 import io.garboard.spi.storage.StorageException;
 import java.util.concurrent.RejectedExecutionException;
@@ -39,12 +41,12 @@ public final class Defragmenter implements AutoCloseable {
 
     /** Rewrites the engine. Succeeds with false if the engine can only reclaim space, so that old values may remain. */
     void rewrite(ResponseCallback<Boolean> callback) {
-        submit(callback, this::rewriteOrReclaim);
+        submit(callback, false, this::rewriteOrReclaim);
     }
 
     /** As {@link #rewrite}, for a client request. On a full disk it falls back to reclaiming space in place. */
     public void defragment(ResponseCallback<Boolean> callback) {
-        submit(callback, () -> {
+        submit(callback, true, () -> {
             try {
                 return rewriteOrReclaim();
             } catch (StorageException e) {
@@ -68,7 +70,7 @@ public final class Defragmenter implements AutoCloseable {
 
     /** Reclaims space in place, as far and as fast as the engine chooses. Yields to any job queued meanwhile. */
     void reclaim(ResponseCallback<Boolean> callback) {
-        submit(callback, () -> {
+        submit(callback, false, () -> {
             reclaimAll(() -> stopping || jobs.get() > 1);
             return false;
         });
@@ -84,17 +86,17 @@ public final class Defragmenter implements AutoCloseable {
         }
     }
 
-    private void submit(ResponseCallback<Boolean> callback, Job job) {
+    private void submit(ResponseCallback<Boolean> callback, boolean forClient, Job job) {
         jobs.incrementAndGet();
         try {
-            worker.execute(() -> run(job, callback));
+            worker.execute(() -> run(job, forClient, callback));
         } catch (RejectedExecutionException e) {
             jobs.decrementAndGet();
             callback.fail(stopping ? EtcdError.STOPPED : EtcdError.TOO_MANY_REQUESTS);
         }
     }
 
-    private void run(Job job, ResponseCallback<Boolean> callback) {
+    private void run(Job job, boolean forClient, ResponseCallback<Boolean> callback) {
         try {
             long beforeBytes = storage.size().allocatedBytes();
             boolean rewritten = job.run();
@@ -108,6 +110,12 @@ public final class Defragmenter implements AutoCloseable {
             }
             callback.succeed(rewritten);
         } catch (StorageException e) {
+            if (forClient && e.getCause() instanceof UncheckedBackendFailure unchecked) {
+                Supervisor.logRequestFailure(unchecked.thrown());
+                callback.fail(EtcdError.INTERNAL_ERROR);
+                return;
+            }
+            UncheckedBackendFailure.rethrow(e);
             LOG.warn("defragmentation aborted: {}", e.getMessage());
             callback.fail(
                     switch (e.kind()) {
