@@ -57,6 +57,19 @@ final class WatchResumptionTest {
         assertUnavailable(authenticate(), "etcdserver: leader changed; try again");
     }
 
+    /** Otherwise the write that caused the login fails. */
+    @Test
+    void theGoClientRepeatsALoginThatMeetsARestart() throws Exception {
+        AuthFutureStub go = proxy.client(AuthFutureStub.class, client -> client.addHeader("client-api-version", "3.5"));
+        proxy.member.authenticate = callback -> callback.fail(EtcdError.LEADER_CHANGED);
+        assertUnavailable(
+                go.authenticate(AuthenticateRequest.getDefaultInstance()), "there is no connection available");
+
+        assertThat(proxy.server.drain(90_000)).isTrue();
+        assertUnavailable(
+                go.authenticate(AuthenticateRequest.getDefaultInstance()), "there is no connection available");
+    }
+
     @Test
     void anElectionIsWaitedFor() throws Exception {
         proxy.member.authenticate = callback -> callback.succeed(AuthenticateResponse.getDefaultInstance());

@@ -93,7 +93,11 @@ public final class ActiveCalls {
 
     /** Whether this member cannot serve, and the client is etcd's Go client, which alone sends its version. */
     boolean suggestsFailover(Exchange.Transport<?> client) {
-        return !member.unavailability().isEmpty() && client.header(CLIENT_API_VERSION) != null;
+        return !member.unavailability().isEmpty() && isGoClient(client);
+    }
+
+    static boolean isGoClient(Exchange.Transport<?> client) {
+        return client.header(CLIENT_API_VERSION) != null;
     }
 
     /** Whether this member has a hung fsync or cannot apply, so that it may miss events that the cluster commits. */

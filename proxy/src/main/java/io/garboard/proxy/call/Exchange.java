@@ -298,7 +298,7 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
             finish(status);
             // A client that requires a leader must get the "no leader" error unchanged.
             boolean leaderless = leaderPolls > 0 && leaderPolls > WatchResumption.leaderPolls(opening.name());
-            transport.end(leaderless ? status : WatchResumption.retryable(opening.name(), status));
+            transport.end(leaderless ? status : WatchResumption.retryable(opening.name(), status, transport));
         }
     }
 

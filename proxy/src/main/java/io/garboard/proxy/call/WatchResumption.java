@@ -1,5 +1,6 @@
 package io.garboard.proxy.call;
 
+import io.garboard.core.error.EtcdError;
 import io.grpc.Status;
 
 /**
@@ -25,8 +26,14 @@ final class WatchResumption {
     }
 
     /** The client turns a text that it knows into an error without a gRPC code, and only UNAVAILABLE makes it try again. */
-    static Status retryable(String method, Status status) {
+    static Status retryable(String method, Status status, Exchange.Transport<?> client) {
         String text = status.getDescription();
+        boolean metRestart = EtcdError.STOPPED.text().equals(text)
+                || EtcdError.LEADER_CHANGED.text().equals(text);
+        if (metRestart && isAuthenticate(method) && ActiveCalls.isGoClient(client)) {
+            // A login is safe to repeat. Any other error would fail the request that needed the token.
+            return EndpointFailover.TRY_ANOTHER;
+        }
         return status.getCode() == Status.Code.UNAVAILABLE
                         && isAuthenticate(method)
                         && text != null
