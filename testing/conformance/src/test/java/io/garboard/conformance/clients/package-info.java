@@ -1,0 +1,5 @@
+/** Other projects' programs against a cluster. */
+@NullMarked
+package io.garboard.conformance.clients;
+
+import org.jspecify.annotations.NullMarked;
