@@ -7,6 +7,8 @@ import java.util.Arrays;
 /** A leaf or branch page as it fills. */
 final class PageBuilder {
 
+    private static final int HUGE_ROW_PAGES = 32;
+
     private final boolean leaf;
 
     /** Keys and values, one behind the other. */
@@ -42,10 +44,15 @@ final class PageBuilder {
         return firstKey;
     }
 
-    /** Whether an entry belongs on this page. The first always does: the page then spans as many as it needs. */
+    /**
+     * Whether an entry belongs on this page, which spans as many as it needs. As in bbolt, a leaf has at least two rows, since one
+     * of just over 4 KiB would leave half of its two pages empty. A huge row wastes little alone, and readers then need less memory.
+     */
     boolean takes(int keyLength, int valueBytes) {
         return count == 0
-                || sizeBytes(count + 1, contentBytes + keyLength + (long) valueBytes) <= BoltWriter.PAGE_BYTES;
+                || (leaf && count == 1 && pages() < HUGE_ROW_PAGES)
+                || sizeBytes(count + 1, contentBytes + keyLength + (long) valueBytes)
+                        <= (long) pages() * BoltWriter.PAGE_BYTES;
     }
 
     private static long sizeBytes(int entries, long contentBytes) {
