@@ -94,6 +94,11 @@ public final class StoppedEtcd {
         }
     }
 
+    /** The ids in the WAL's header, which can be read while etcd runs. */
+    public static WalIdentity identity(Path directory) throws IOException {
+        return new EtcdWal(directory).identity();
+    }
+
     private static long applied(BoltFile database) throws IOException {
         long[] index = new long[1];
         database.read("meta", (key, value) -> {

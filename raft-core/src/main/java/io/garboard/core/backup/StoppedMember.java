@@ -1,7 +1,6 @@
 package io.garboard.core.backup;
 
 import io.garboard.bolt.BoltWriter;
-import io.garboard.core.storage.AppliedPosition;
 import io.garboard.spi.storage.ReadView;
 import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
@@ -16,19 +15,8 @@ public final class StoppedMember {
 
     private StoppedMember() {}
 
-    /**
-     * Writes the file, without an fsync.
-     *
-     * @param lastIndex of the member's WAL
-     * @throws IOException if the engine lacks entries of the WAL, which may have been acknowledged
-     */
-    public static void save(ReadView view, long lastIndex, Path file) throws IOException, StorageException {
-        long applied = AppliedPosition.of(view).index();
-        if (applied < lastIndex) {
-            throw new IOException("the member has applied " + applied + " of the " + lastIndex
-                    + " entries in its WAL: start it once more"
-                    + " (with --force-new-cluster if its quorum is lost for good), and stop it with SIGTERM");
-        }
+    /** Writes the file, without an fsync. */
+    public static void save(ReadView view, Path file) throws IOException, StorageException {
         long pages = copy(view, BoltWriter.measure());
         try (OutputStream out = Files.newOutputStream(file)) {
             var channel = Channels.newChannel(out);

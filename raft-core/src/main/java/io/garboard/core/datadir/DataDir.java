@@ -9,6 +9,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
@@ -186,7 +187,26 @@ public record DataDir(Disk disk, Path root, Path wal) {
     /** Where etcd's files are kept after an import, oldest first. */
     public List<Path> etcdCopies() throws IOException {
         return suffixes(Name.BEFORE_IMPORT).stream()
+                .sorted(Comparator.comparingInt(DataDir::importNumber))
                 .map(suffix -> root.resolve(Name.BEFORE_IMPORT.text() + suffix))
                 .toList();
+    }
+
+    /** The newest copy has the highest number, also if an older one was deleted. */
+    Path nextEtcdCopy() throws IOException {
+        int number = 1
+                + suffixes(Name.BEFORE_IMPORT).stream()
+                        .mapToInt(DataDir::importNumber)
+                        .max()
+                        .orElse(0);
+        return root.resolve(Name.BEFORE_IMPORT.text() + (number == 1 ? "" : "-" + number));
+    }
+
+    /** The first copy has no suffix. One that an operator has renamed counts as 0. */
+    private static int importNumber(String suffix) {
+        if (suffix.isEmpty()) {
+            return 1;
+        }
+        return suffix.matches("-\\d{1,9}") ? Integer.parseInt(suffix.substring(1)) : 0;
     }
 }

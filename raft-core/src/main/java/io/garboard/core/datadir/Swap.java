@@ -110,11 +110,7 @@ public record Swap(DataDir dir) {
     }
 
     private void finishImport() throws IOException {
-        Path target = dir.path(dir.has(Name.MEMBER) ? Name.BEFORE_IMPORT : Name.MEMBER);
-        for (int i = 2; dir.etcdCopies().contains(target); i++) {
-            target = dir.root().resolve(Name.BEFORE_IMPORT.text() + "-" + i);
-        }
-        move(dir.path(Name.IMPORTING), target);
+        move(dir.path(Name.IMPORTING), dir.has(Name.MEMBER) ? dir.nextEtcdCopy() : dir.path(Name.MEMBER));
     }
 
     /** Puts the verified copy in another backend in the engine's place. */

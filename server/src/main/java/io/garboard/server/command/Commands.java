@@ -114,7 +114,8 @@ public final class Commands implements Runnable {
     private static CommandLine snapshotCommand() {
         CommandLine snapshot = new CommandLine(new SnapshotCommand());
         snapshot.getSubcommands().forEach((name, command) -> {
-            if (!name.equals("save")) {
+            // An alias has an entry of its own.
+            if (!name.equals("save") && name.equals(command.getCommandName())) {
                 for (OptionSpec option :
                         CommandSpec.forAnnotatedObject(new MemberConnection()).options()) {
                     command.getCommandSpec()

@@ -17,6 +17,7 @@ final class ManPage {
     private static String sections(CommandLine command) {
         if (!command.getSubcommands().isEmpty()) {
             return command.getSubcommands().values().stream()
+                    .distinct()
                     .map(ManPage::sections)
                     .collect(Collectors.joining());
         }

@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import com.sun.management.OperatingSystemMXBean;
 import io.garboard.client.MemberClient;
 import io.garboard.config.ErrorText;
+import io.garboard.config.ListenUrl;
 import io.garboard.etcd.rpc.ClusterGrpc;
 import io.garboard.etcd.rpc.KVGrpc;
 import io.garboard.etcd.rpc.MaintenanceGrpc;
@@ -15,17 +16,20 @@ import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.etcd.rpc.RangeResponse;
 import io.garboard.etcd.rpc.StatusResponse;
 import io.garboard.server.config.ConfigException;
-import io.garboard.server.config.ConfigLoader;
+import io.garboard.server.config.EnvironmentFile;
 import io.garboard.server.config.PodManifest;
 import io.garboard.server.config.ServerConfig;
 import io.garboard.server.flags.FlagException;
 import io.garboard.server.wiring.ImportChecks;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -33,7 +37,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 /** {@code garboard preflight}: whether the etcd on this node can be imported, while it still serves. */
 @Command(
@@ -61,6 +68,20 @@ final class PreflightCommand implements Callable<Integer> {
     @Option(names = "--config-file", paramLabel = "FILE", description = "etcd's config file.")
     private @Nullable Path configFile;
 
+    @Option(
+            names = "--env-file",
+            paramLabel = "FILE",
+            description =
+                    "A file with etcd's variables, as for systemd's EnvironmentFile. They override the ETCD_* variables of this command.")
+    private List<Path> envFiles = new ArrayList<>();
+
+    @Parameters(paramLabel = "ETCD-FLAG", description = "etcd's flags, after --.")
+    private List<String> etcdFlags = new ArrayList<>();
+
+    @Spec
+    @SuppressWarnings("NullAway.Init") // picocli sets it
+    private CommandSpec spec;
+
     private final ObjectNode json = Output.object();
     private final ArrayNode checks = json.putArray("checks");
     private boolean hasFailed;
@@ -76,12 +97,7 @@ final class PreflightCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        if ((manifest == null) == (configFile == null)) {
-            throw output.misuse("give either --manifest or --config-file");
-        }
-        PodManifest pod = manifest != null
-                ? PodManifest.read(manifest)
-                : new PodManifest(List.of("--config-file=" + configFile), Map.of(), 0);
+        PodManifest pod = settings();
         check("flags", () -> flags(pod));
         check("members", this::members);
         if (config != null) {
@@ -101,6 +117,26 @@ final class PreflightCommand implements Callable<Integer> {
         return hasFailed ? FAILED : 0;
     }
 
+    private PodManifest settings() throws IOException {
+        boolean ofProcess = !envFiles.isEmpty() || !etcdFlags.isEmpty();
+        if ((manifest != null ? 1 : 0) + (configFile != null ? 1 : 0) + (ofProcess ? 1 : 0) > 1) {
+            throw output.misuse("give either --manifest, or --config-file, or --env-file and etcd's flags");
+        } else if (manifest != null) {
+            return PodManifest.read(manifest);
+        } else if (configFile != null) {
+            return PodManifest.ofProcess(List.of("--config-file=" + configFile), Map.of());
+        }
+        Map<String, String> variables = new HashMap<>(((Commands) spec.root().userObject()).environment);
+        if (!ofProcess && variables.keySet().stream().noneMatch(name -> name.startsWith("ETCD_"))) {
+            throw output.misuse(
+                    "give etcd's settings: --manifest, --config-file, --env-file, ETCD_* variables, or its flags after --");
+        }
+        for (Path file : envFiles) {
+            variables.putAll(EnvironmentFile.read(file));
+        }
+        return PodManifest.ofProcess(etcdFlags, variables);
+    }
+
     private void check(String name, Check check) {
         String text;
         boolean passed = false;
@@ -117,7 +153,7 @@ final class PreflightCommand implements Callable<Integer> {
 
     private String flags(PodManifest pod) throws IOException {
         try {
-            ServerConfig parsed = ConfigLoader.validate(ConfigLoader.parse(pod.arguments(), pod.environment()));
+            ServerConfig parsed = pod.config();
             config = parsed;
             parsed.warnings().forEach(output::warn);
             return new ImportChecks(parsed).flags();
@@ -129,15 +165,21 @@ final class PreflightCommand implements Callable<Integer> {
     /** Each member is asked at its own client URL. The import waits for every voter. */
     private String members() throws IOException {
         MemberListResponse.Builder list = MemberListResponse.newBuilder();
+        StatusResponse own;
         try (MemberClient client = open(connection.endpoints())) {
             client.call(ClusterGrpc.getMemberListMethod().getFullMethodName(), list::mergeFrom);
-            var unused = status(client);
+            own = status(client);
         } catch (IOException e) {
             throw new IOException(
                     "etcd does not answer, so disk space, quota and memory are not checked. Give --endpoints and the client certificate: "
                             + ErrorText.of(e),
                     e);
         }
+        if (config != null) {
+            new ImportChecks(config)
+                    .requireCluster(list.getHeader().getClusterId(), String.join(",", connection.endpoints()));
+        }
+        dataBytes = own.getDbSizeInUse();
         members = list.getMembersList();
         List<String> faults = new ArrayList<>();
         for (Member member : members) {
@@ -161,6 +203,7 @@ final class PreflightCommand implements Callable<Integer> {
             try (MemberClient client = open(member.getClientURLsList())) {
                 StatusResponse status = status(client);
                 if (status.getHeader().getMemberId() == member.getID()) {
+                    dataBytes = Math.max(dataBytes, status.getDbSizeInUse());
                     return status.getErrorsCount() == 0
                             ? ""
                             : name + " reports " + status.getErrorsList() + ": resolve that with etcd first";
@@ -174,19 +217,36 @@ final class PreflightCommand implements Callable<Integer> {
             } catch (IOException e) {
                 error = ErrorText.of(e);
             }
+            // A firewall often lets only the peer port through.
+            if (member.getPeerURLsList().stream().anyMatch(PreflightCommand::isListening)) {
+                output.warn(name + " listens on its peer port, but its client port does not answer from here (" + error
+                        + "): run this on its node too");
+                return "";
+            }
         }
-        return name + " does not answer (" + error
-                + "), and the import would wait for it: start it, or run etcdctl member remove " + id;
+        return name + " does not answer on its client or peer port (" + error
+                + "), and the import would wait for it: start it. Only if it is gone for good, run etcdctl member remove "
+                + id;
+    }
+
+    private static boolean isListening(String peerUrl) {
+        try (Socket socket = new Socket()) {
+            ListenUrl url = ListenUrl.parse(peerUrl);
+            socket.connect(new InetSocketAddress(url.host(), url.port()), (int) TIMEOUT.toMillis());
+            return true;
+        } catch (IOException | IllegalArgumentException e) {
+            return false;
+        }
     }
 
     private MemberClient open(List<String> urls) throws IOException {
         return connection.open(String.join(",", urls), TIMEOUT, true);
     }
 
-    private StatusResponse status(MemberClient client) throws IOException {
+    private static StatusResponse status(MemberClient client) throws IOException {
         StatusResponse.Builder status = StatusResponse.newBuilder();
         client.call(MaintenanceGrpc.getStatusMethod().getFullMethodName(), status::mergeFrom);
-        dataBytes = Math.max(dataBytes, status.getDbSizeInUse());
+
         return status.build();
     }
 

@@ -6,6 +6,7 @@ import io.garboard.core.backup.SavedState;
 import io.garboard.core.backup.SavedState.Summary;
 import io.garboard.lifecycle.restore.Restoration;
 import io.garboard.server.wiring.OfflineRestore;
+import io.garboard.server.wiring.StoppedMemberReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,7 +20,7 @@ import picocli.CommandLine.Parameters;
 /**
  * {@code garboard snapshot …}: saves a member's state, and makes a member of it again. Flags and output are etcdutl's.
  */
-@Command(name = "snapshot", description = "Save, inspect and restore snapshots.", subcommands = DecryptCommand.class)
+@Command(name = "snapshot", description = "Save, inspect and restore snapshots.", subcommands = ExportCommand.class)
 final class SnapshotCommand {
 
     private static final String FILE = "A snapshot of Garboard or etcd.";
@@ -125,8 +126,9 @@ final class SnapshotCommand {
     }
 
     @Command(
-            description = "Restore a snapshot into a new data directory. Run it for each member of the new cluster,"
-                    + " with the same snapshot.")
+            description =
+                    "Restore a snapshot into a new data directory for Garboard, not for etcd. Run it for each member of the new cluster,"
+                            + " with the same snapshot.")
     void restore(
             @Mixin Output output,
             @Parameters(
@@ -149,7 +151,7 @@ final class SnapshotCommand {
             revision = OfflineRestore.into(member.config())
                     .run(
                             file,
-                            OfflineRestore.reader(member.config()),
+                            new StoppedMemberReader(OfflineRestore.backends(member.config())),
                             new Restoration.Options(skipHashCheck, bump),
                             progress::left,
                             output::warn);

@@ -2,6 +2,8 @@ package io.garboard.server.config;
 
 import io.garboard.config.TextFiles;
 import io.garboard.config.YamlSection;
+import io.garboard.server.flags.FlagException;
+import io.garboard.server.flags.FlagValues;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -20,8 +22,13 @@ import java.util.stream.Stream;
  *
  * @param arguments with each path in a hostPath volume replaced by the node's
  * @param memoryLimitBytes 0 for none
+ * @param mounts the node's paths by the container's
  */
-public record PodManifest(List<String> arguments, Map<String, String> environment, long memoryLimitBytes) {
+public record PodManifest(
+        List<String> arguments,
+        Map<String, String> environment,
+        long memoryLimitBytes,
+        NavigableMap<String, String> mounts) {
 
     private static final Pattern QUANTITY = Pattern.compile("(\\d+(?:\\.\\d+)?(?:[eE]\\d{1,2})?)(?:([kKMGTP])(i?))?");
     private static final Pattern VARIABLE = Pattern.compile("\\$\\((\\w+)\\)");
@@ -60,7 +67,21 @@ public record PodManifest(List<String> arguments, Map<String, String> environmen
             arguments.add(expanded.substring(0, value) + onNode(expanded.substring(value), mounts));
         }
         environment.replaceAll((name, value) -> onNode(value, mounts));
-        return new PodManifest(arguments, environment, memoryLimitBytes(container));
+        return new PodManifest(arguments, environment, memoryLimitBytes(container), mounts);
+    }
+
+    /** The settings of an etcd that runs directly on the node. */
+    public static PodManifest ofProcess(List<String> arguments, Map<String, String> environment) {
+        return new PodManifest(arguments, environment, 0, new TreeMap<>());
+    }
+
+    /** Parses the settings. The paths inside a config file are the container's too. */
+    public ServerConfig config() throws ConfigException, FlagException {
+        ConfigLoader.Parsed parsed = ConfigLoader.parse(arguments, environment);
+        FlagValues values =
+                parsed.fromFile() ? parsed.values().mapTexts(text -> onNode(text, mounts)) : parsed.values();
+        return ConfigLoader.validate(new ConfigLoader.Parsed(
+                parsed.request(), values, parsed.fromFile(), parsed.warnings(), parsed.shownArguments()));
     }
 
     /** The node's paths by the container's. */

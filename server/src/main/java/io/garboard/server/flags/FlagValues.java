@@ -9,6 +9,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** What every flag is set to: by its default or by the operator. Immutable. */
@@ -58,6 +59,13 @@ public final class FlagValues {
 
     public List<String> strings(String name) {
         return ((List<?>) value(name)).stream().map(String.class::cast).toList();
+    }
+
+    /** A copy in which each text that was given, such as a path, is mapped. */
+    public FlagValues mapTexts(UnaryOperator<String> mapping) {
+        Map<String, Object> mapped = new HashMap<>(values);
+        mapped.replaceAll((name, value) -> value instanceof String text ? mapping.apply(text) : value);
+        return new FlagValues(mapped);
     }
 
     private Object value(String name) {

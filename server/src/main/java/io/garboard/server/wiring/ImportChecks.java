@@ -1,18 +1,19 @@
 package io.garboard.server.wiring;
 
+import io.garboard.core.backup.StoppedEtcd;
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.quota.MemoryLimit;
 import io.garboard.lifecycle.startup.DirState;
 import io.garboard.lifecycle.startup.EtcdImport;
 import io.garboard.lifecycle.startup.ImportSpace;
 import io.garboard.proxy.tls.PemFile;
-import io.garboard.server.config.ConfigException;
 import io.garboard.server.config.ServerConfig;
 import io.garboard.server.launch.DataDirectory;
 import io.garboard.server.launch.StartException;
-import io.garboard.server.plugin.BackendCatalog;
+import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
@@ -28,12 +29,38 @@ public record ImportChecks(ServerConfig config) {
 
     public String flags() throws IOException {
         try {
-            var unused = ConfiguredBackends.of(config, BackendCatalog.load(config.pluginDir()));
-            Preflight.checkEncryption(config);
-        } catch (ConfigException | StartException e) {
+            Preflight.checkSettings(config);
+            tryBackend();
+        } catch (StartException | StorageException e) {
             throw new IOException(e.getMessage(), e);
         }
         return "Garboard accepts them";
+    }
+
+    /** Only a backend knows which options it accepts. */
+    private void tryBackend() throws IOException, StorageException {
+        Path scratch = Files.createTempDirectory("garboard-preflight-");
+        try {
+            OfflineRestore.backends(config).open(config.backend(), scratch).close();
+        } finally {
+            dir().disk().deleteTree(scratch);
+        }
+    }
+
+    /** Fails unless the cluster that has answered is the one whose data the settings name. */
+    public void requireCluster(long clusterId, String endpoint) throws IOException {
+        long ownId;
+        try {
+            ownId = StoppedEtcd.identity(config.dataDir()).clusterId();
+        } catch (IOException e) {
+            // The check of the data directory reports it.
+            return;
+        }
+        if (ownId != clusterId) {
+            throw new IOException(endpoint + " is another etcd: it belongs to cluster " + Long.toHexString(clusterId)
+                    + ", and " + config.dataDir() + " to cluster " + Long.toHexString(ownId)
+                    + ". Give this etcd's --endpoints");
+        }
     }
 
     public String certificates(Instant now) throws IOException {
@@ -65,12 +92,18 @@ public record ImportChecks(ServerConfig config) {
     }
 
     public String dataDirectory() throws IOException {
+        if (config.dataDir().toAbsolutePath().normalize().endsWith("server/db/etcd")) {
+            throw new IOException(config.dataDir()
+                    + " is managed by k3s or RKE2, which open etcd's files themselves, so it cannot be imported in place:"
+                    + " run Garboard as their external datastore (see own-control-plane.md)");
+        }
         if (DirState.inspect(dir()).content() != DirState.Content.ETCD) {
             throw new IOException(
                     config.dataDir()
                             + " does not hold an etcd member's data alone: run this on etcd's node, as a user who can read that directory");
         }
         EtcdImport.checkLayout(dir());
+        var unused = StoppedEtcd.identity(config.dataDir());
         return config.dataDir() + " can be imported in place";
     }
 

@@ -1,10 +1,7 @@
 package io.garboard.server.wiring;
 
-import io.garboard.core.wal.FileDisk;
 import io.garboard.lifecycle.restore.Restoration;
-import io.garboard.lifecycle.restore.StoppedDirectory;
 import io.garboard.lifecycle.startup.StartEnvironment;
-import io.garboard.lifecycle.startup.StartFlags;
 import io.garboard.server.config.ConfigException;
 import io.garboard.server.config.ServerConfig;
 import io.garboard.server.launch.DataDirectory;
@@ -17,27 +14,20 @@ public final class OfflineRestore {
     private OfflineRestore() {}
 
     public static Restoration into(ServerConfig config) throws IOException {
-        try {
-            return new Restoration(
-                    DataDirectory.at(config.dataDir(), config.walDir()),
-                    ConfiguredBackends.of(config, BackendCatalog.load(config.pluginDir()))
-                            .engines(config.backend()),
-                    new ClusterBootstrap(config).founding(),
-                    StartEnvironment.system());
-        } catch (ConfigException e) {
-            throw new IOException(e.getMessage(), e);
-        }
+        return into(config, backends(config));
     }
 
-    public static StoppedDirectory reader(ServerConfig config) throws IOException {
+    static Restoration into(ServerConfig config, ConfiguredBackends backends) throws IOException {
+        return new Restoration(
+                DataDirectory.at(config.dataDir(), config.walDir()),
+                backends.engines(config.backend()),
+                new ClusterBootstrap(config).founding(),
+                StartEnvironment.system());
+    }
+
+    public static ConfiguredBackends backends(ServerConfig config) throws IOException {
         try {
-            BackendCatalog catalog = BackendCatalog.load(config.pluginDir());
-            return new StoppedDirectory(
-                    new FileDisk(),
-                    StartFlags.plain(config.backend(), catalog.names()),
-                    ConfiguredBackends.of(config, catalog)::engines,
-                    dir -> DataDirectory.open(dir)::close,
-                    StartEnvironment.system());
+            return ConfiguredBackends.of(config, BackendCatalog.load(config.pluginDir()));
         } catch (ConfigException e) {
             throw new IOException(e.getMessage(), e);
         }

@@ -40,13 +40,18 @@ final class Preflight {
 
     static void check(ServerConfig config) throws IOException {
         try {
-            var unused = member(config);
-            checkEncryption(config);
-            BackupWiring.open(config.backupConfig(), config.pluginDir()).close();
+            checkSettings(config);
             checkNetwork(config, true);
         } catch (StartException | IOException | IllegalArgumentException e) {
             throw new IOException(e.getMessage() + UNCHANGED, e);
         }
+    }
+
+    /** Everything but the ports and TLS files. {@code garboard preflight} runs this too, beside the running etcd. */
+    static void checkSettings(ServerConfig config) throws StartException, IOException {
+        var unused = member(config);
+        checkEncryption(config);
+        BackupWiring.open(config.backupConfig(), config.pluginDir()).close();
     }
 
     /** @param loadsTls whether the TLS files are parsed, which needs the network library, and not only looked for */
@@ -89,7 +94,7 @@ final class Preflight {
     }
 
     /** A member starts without its key service, but does not become ready. */
-    static void checkEncryption(ServerConfig config) throws StartException, IOException {
+    private static void checkEncryption(ServerConfig config) throws StartException, IOException {
         KeyServiceCatalog catalog = EncryptionWiring.keyServices(config.encryptionConfig(), config.pluginDir());
         EncryptionConfig encryption = EncryptionWiring.read(
                 config.encryptionConfig(), catalog, config.core().kubernetes());

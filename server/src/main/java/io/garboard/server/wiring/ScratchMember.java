@@ -4,19 +4,14 @@ import io.garboard.config.ErrorText;
 import io.garboard.core.backup.SavedState;
 import io.garboard.core.compaction.AutoCompaction;
 import io.garboard.core.datadir.DataDir;
-import io.garboard.core.datadir.Markers;
 import io.garboard.core.datadir.Name;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.member.RaftMember;
-import io.garboard.core.member.bootstrap.LogBootstrap;
 import io.garboard.core.member.state.MemberEnvironment;
 import io.garboard.core.member.state.MemberObservers;
 import io.garboard.core.service.SnapshotStream;
-import io.garboard.core.wal.WalCorruptException;
 import io.garboard.etcd.rpc.SnapshotResponse;
 import io.garboard.lifecycle.restore.Restoration;
-import io.garboard.lifecycle.startup.DirState;
-import io.garboard.lifecycle.startup.StartEnvironment;
 import io.garboard.lifecycle.startup.Startup;
 import io.garboard.server.config.ConfigException;
 import io.garboard.server.config.ConfigLoader;
@@ -24,18 +19,12 @@ import io.garboard.server.config.ServerConfig;
 import io.garboard.server.flags.FlagException;
 import io.garboard.server.launch.DataDirectory;
 import io.garboard.server.launch.HaltingFaultHandler;
-import io.garboard.server.plugin.BackendCatalog;
-import io.garboard.spi.files.DurableFiles;
 import io.garboard.spi.storage.StorageException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.OutputStream;
-import java.io.UncheckedIOException;
-import java.nio.channels.FileChannel;
-import java.nio.file.FileVisitOption;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -43,7 +32,6 @@ import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 
 /**
  * A temporary data directory, on which a member runs alone and without a network for as long as a snapshot takes. Only a running
@@ -54,87 +42,53 @@ public final class ScratchMember implements AutoCloseable {
     private final Path directory;
     private final ServerConfig config;
     private final DataDir dir;
+    private final ConfiguredBackends backends;
     private final Consumer<String> warnings;
 
-    /** @param backendFlags the server's flags for plug-ins and backend options */
-    public ScratchMember(Path parent, List<String> backendFlags, Consumer<String> warnings) throws IOException {
+    public ScratchMember(Path parent, ConfiguredBackends backends, Consumer<String> warnings) throws IOException {
         this.warnings = warnings;
+        this.backends = backends;
         directory = Files.createTempDirectory(parent, ".garboard-");
-        List<String> flags = new ArrayList<>(List.of(
-                "--data-dir=" + directory, "--force-new-cluster", "--unsafe-no-fsync", "--quota-backend-bytes=-1"));
-        flags.addAll(backendFlags);
-        try {
-            config = ConfigLoader.validate(ConfigLoader.parse(flags, Map.of()));
-        } catch (ConfigException | FlagException e) {
-            Files.delete(directory);
-            throw new IOException(e.getMessage(), e);
-        }
+        config = config(directory, List.of());
         dir = DataDirectory.at(directory, null);
     }
 
-    public Restoration restoration() throws IOException {
-        return OfflineRestore.into(config);
+    /** The backends for the server's flags {@code --plugin-dir} and {@code --backend-option}. */
+    public static ConfiguredBackends backends(List<String> backendFlags) throws IOException {
+        return OfflineRestore.backends(config(Path.of("."), backendFlags));
     }
 
-    /** Takes the data of a member that does not run, and leaves that as it is. */
-    public void copy(DataDir source) throws IOException {
-        DirState state = DirState.inspect(source);
-        if (state.interrupted() != null || state.incomplete()) {
-            throw new IOException(
-                    "the member in " + source.root()
-                            + " was replacing its data: use another member, a kept copy that garboard inspect lists, or the backups");
-        } else if (!source.hasWal()) {
-            throw new IOException("there is no WAL in " + source.wal() + ": give the member's --wal-dir");
-        } else if (state.engine() != DirState.Engine.PRESENT) {
-            throw new IOException(
-                    "the backend in " + source.root() + " is missing or corrupt: use another member, or the backups");
-        }
-        // A member that was restored has no lock file until it starts.
-        try (FileChannel lockFile =
-                source.has(Name.LOCK) ? FileChannel.open(source.path(Name.LOCK), StandardOpenOption.READ) : null) {
-            if (lockFile != null && lockFile.tryLock(0, Long.MAX_VALUE, true) == null) {
-                throw new IOException(
-                        "a member is running in " + source.root() + ": stop it first, or use snapshot save");
-            }
-            dir.markers().set(Markers.Flag.LOCK, true);
-            copyTree(source.path(Name.STORAGE), dir.path(Name.STORAGE));
-            copyTree(source.path(Name.SNAP), dir.path(Name.SNAP));
-            for (String name : source.walFiles()) {
-                copyTree(source.wal().resolve(name), dir.wal().resolve(name));
-            }
-        }
-        if (state.obsolete() || source.has(Name.SUPERSEDED) || state.exclusion() != null) {
-            warnings.accept(
-                    "this member's cluster has gone on without it, so it lacks the later writes: compare another member, or the backups");
-        } else if (lacksEntries()) {
-            warnings.accept("this member's WAL has lost acknowledged writes: compare another member, or the backups");
-        }
-    }
-
-    private boolean lacksEntries() throws IOException {
+    private static ServerConfig config(Path directory, List<String> moreFlags) throws IOException {
+        List<String> flags = new ArrayList<>(List.of(
+                "--data-dir=" + directory, "--force-new-cluster", "--unsafe-no-fsync", "--quota-backend-bytes=-1"));
+        flags.addAll(moreFlags);
         try {
-            return LogBootstrap.lacksEntries(StartEnvironment.system().wal(dir), dir.wal());
-        } catch (WalCorruptException e) {
-            // The start repairs it without a loss, or fails.
-            return false;
+            return ConfigLoader.validate(ConfigLoader.parse(flags, Map.of()));
+        } catch (ConfigException | FlagException e) {
+            throw new IOException(e.getMessage(), e);
         }
     }
 
-    private static void copyTree(Path from, Path to) throws IOException {
-        try (Stream<Path> files = Files.walk(from, FileVisitOption.FOLLOW_LINKS)) {
-            for (Path file : files.filter(Files::isRegularFile).toList()) {
-                Path target = to.resolve(from.relativize(file));
-                DurableFiles.createDirectories(Objects.requireNonNull(target.getParent()));
-                Files.copy(file, target);
-            }
-        } catch (UncheckedIOException e) {
-            throw e.getCause();
-        }
+    public Restoration restoration() throws IOException {
+        return OfflineRestore.into(config, backends);
+    }
+
+    DataDir dir() {
+        return dir;
+    }
+
+    /** A state that was opened from this file stays readable after {@link #close}. */
+    Path snapshotFile() {
+        return directory.resolve("snapshot.db");
+    }
+
+    void finishInterruptedSwap() throws IOException {
+        var unused = startup().prepare();
     }
 
     /** The state after the last entry in the WAL. */
     public SavedState snapshot() throws IOException {
-        Path file = directory.resolve("snapshot.db");
+        Path file = snapshotFile();
         try (RaftMember member = start();
                 OutputStream out = Files.newOutputStream(file)) {
             awaitReplay(member);
@@ -152,7 +106,7 @@ public final class ScratchMember implements AutoCloseable {
                 }
             }
             stream.close();
-        } catch (ConfigException | StorageException e) {
+        } catch (StorageException e) {
             throw new IOException(ErrorText.of(e), e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -191,13 +145,16 @@ public final class ScratchMember implements AutoCloseable {
         new HaltingFaultHandler().halt(reason, cause);
     }
 
-    private RaftMember start() throws IOException, ConfigException, StorageException {
-        BackendCatalog catalog = BackendCatalog.load(config.pluginDir());
-        Startup startup = new Startup(
+    private Startup startup() {
+        return new Startup(
                 dir,
-                config.startFlags(catalog.find(config.backend()).name(), catalog.names()),
+                config.startFlags(config.backend(), backends.catalog().names()),
                 config.core().cluster(),
-                ConfiguredBackends.of(config, catalog)::engines);
+                backends::engines);
+    }
+
+    private RaftMember start() throws IOException, StorageException {
+        Startup startup = startup();
         dir.disk().createDirectories(dir.path(Name.SNAP));
         var unused = startup.prepare();
         while (true) {

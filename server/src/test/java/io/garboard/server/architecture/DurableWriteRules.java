@@ -14,7 +14,7 @@ class DurableWriteRules {
 
     /** No start after a power failure needs what these write. */
     private static final String SCRATCH =
-            "StorageFiles|BulkFile|ChangeCapture|ChangeUpload|StoppedMember|KeptCopyContent|ScratchMember|OldLogFiles|RehearsalSetup";
+            "StorageFiles|BulkFile|ChangeCapture|ChangeUpload|StoppedMember|StoppedMemberReader|KeptCopyContent|ScratchMember|OldLogFiles|RehearsalSetup";
 
     @ArchTest
     static final ArchRule filesAreWrittenDurably = noClasses()

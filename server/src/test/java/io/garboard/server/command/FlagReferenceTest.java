@@ -71,7 +71,7 @@ class FlagReferenceTest {
     private void add(CommandLine command) {
         CommandSpec spec = command.getCommandSpec();
         if (!command.getSubcommands().isEmpty()) {
-            new TreeMap<>(command.getSubcommands()).values().forEach(this::add);
+            new TreeMap<>(command.getSubcommands()).values().stream().distinct().forEach(this::add);
         } else if (!spec.usageMessage().hidden() && !List.of("server", "proxy").contains(spec.name())) {
             page.append("\n### " + spec.qualifiedName() + "\n\n"
                     + String.join(" ", spec.usageMessage().description()));

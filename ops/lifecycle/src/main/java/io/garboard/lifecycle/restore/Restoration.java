@@ -46,11 +46,13 @@ public record Restoration(DataDir dir, Engines engines, Bootstrap.Result cluster
     public long run(
             Path file, StoppedDirectory stopped, Options options, LongConsumer leftBytes, Consumer<String> warnings)
             throws IOException {
-        if (Files.isDirectory(file) && DirState.isGarboards(DataDir.of(dir.disk(), file, null))) {
+        DataDir source = DataDir.of(dir.disk(), file, null);
+        if (Files.isDirectory(file) && DirState.isGarboards(source)) {
             return make(options.bumpRevisions(), (engine, work) -> {
-                try (SavedState state = stopped.save(file, work.resolve("snapshot.db"), options.skipHash(), warnings)) {
+                StoppedDirectory.Content member = stopped.read(source, work, options.skipHash(), warnings);
+                try (SavedState state = member.state()) {
                     state.corruptionWarning().ifPresent(warnings);
-                    splitWarning(state.voters()).ifPresent(warnings);
+                    splitWarning(member.voters()).ifPresent(warnings);
                     return state.fill(engine, options.bumpRevisions(), leftBytes);
                 }
             });

@@ -13,7 +13,6 @@ import io.garboard.core.task.HeapShare;
 import io.garboard.core.wal.WalEnvironment;
 import io.garboard.core.wal.WalIdentity;
 import io.garboard.core.wal.WalOptions;
-import io.garboard.core.wal.WriteAheadLog;
 import io.garboard.spi.storage.ReadView;
 import io.garboard.spi.storage.StateMachineStorage;
 import io.garboard.spi.storage.StorageException;
@@ -82,29 +81,6 @@ public final class LogBootstrap {
     public static void continueTerm(WalEnvironment environment, Path directory, WalIdentity identity, long term)
             throws IOException {
         NodeLog.raiseTerm(environment, directory, identity, WalOptions.DEFAULT.withSmallSegments(), term);
-    }
-
-    /** The last index in a stopped member's WAL, or the last that it acknowledged and has lost. */
-    public static long lastIndex(WalEnvironment environment, Path directory) throws IOException {
-        try (WriteAheadLog log = openStopped(environment, directory)) {
-            return Math.max(log.lastIndex(), log.hardState().missing().index());
-        }
-    }
-
-    /** Whether a stopped member's WAL has lost entries that it had acknowledged. */
-    public static boolean lacksEntries(WalEnvironment environment, Path directory) throws IOException {
-        try (WriteAheadLog log = openStopped(environment, directory)) {
-            return log.hardState().missing().index() > log.lastIndex();
-        }
-    }
-
-    private static WriteAheadLog openStopped(WalEnvironment environment, Path directory) throws IOException {
-        WalIdentity identity = WriteAheadLog.identity(environment.disk(), directory);
-        if (identity == null) {
-            throw new IOException(
-                    "there is no WAL in " + directory + ": if the member ran with --wal-dir, copy its files here");
-        }
-        return WriteAheadLog.open(environment, directory, identity, WalOptions.DEFAULT.withSmallSegments());
     }
 
     /**

@@ -3,9 +3,11 @@ package io.garboard.conformance.release;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.garboard.conformance.harness.EncryptionFiles;
 import io.garboard.conformance.harness.EtcdClient;
 import io.garboard.conformance.harness.Etcdctl;
+import io.garboard.conformance.harness.Insist;
 import io.garboard.conformance.harness.Release;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.conformance.harness.ServerProcess;
@@ -13,12 +15,14 @@ import io.garboard.conformance.harness.Tool;
 import io.garboard.conformance.release.ReleasedDataTest.Sample;
 import io.garboard.etcd.rpc.AlarmRequest;
 import io.garboard.etcd.rpc.AlarmType;
+import io.garboard.etcd.rpc.TxnRequest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -28,8 +32,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** With no member running, {@code snapshot decrypt} makes a file that a real etcd serves. */
+/** With no member running, {@code snapshot export} makes a file that a real etcd serves. */
 @Tag("conformance")
 class WayBackTest {
 
@@ -66,7 +71,7 @@ class WayBackTest {
     }
 
     @Test
-    void fromTheBackupsAndASnapshotOfTheLastReleaseWithoutEncryption() throws Exception {
+    void fromTheBackupsAndASnapshotOfAnEarlierReleaseWithoutEncryption() throws Exception {
         Path store = Files.createDirectory(directory.resolve("store"));
         String backups = "--backup-config="
                 + Files.writeString(
@@ -75,7 +80,8 @@ class WayBackTest {
         Path saved = directory.resolve("saved.db");
         List<String> expected;
         try (ServerProcess server = ServerProcess.prepare(ServerKind.GARBOARD_LMDB, backups)) {
-            server.release(Release.latest().serverJar());
+            // The last release whose snapshots record the cluster version.
+            server.release(Release.SEVENTH.serverJar());
             server.start();
             try (EtcdClient client = server.connect()) {
                 SampleData.write(client);
@@ -131,9 +137,40 @@ class WayBackTest {
         }
     }
 
+    /** etcd's quota counts the file's size. A size of 0 stands for a mix. */
+    @ParameterizedTest
+    @ValueSource(ints = {100, 1_400, 2_100, 3_000, 4_200, 8_300, 33_000, 140_000, 0})
+    void theFileIsNoLargerThanADefragmentedEtcds(int valueBytes) throws Exception {
+        Path saved = directory.resolve("saved.db");
+        SplittableRandom random = new SplittableRandom(1);
+        try (ServerProcess etcd = ServerProcess.launch(ServerKind.ETCD, "--max-request-bytes=10000000");
+                EtcdClient client = etcd.connect()) {
+            for (int batch = 0; batch < (valueBytes > 10_000 ? 2 : 20); batch++) {
+                TxnRequest.Builder txn = TxnRequest.newBuilder();
+                for (int i = 0; i < 50; i++) {
+                    txn.addSuccessBuilder()
+                            .getRequestPutBuilder()
+                            .setKey(ByteString.copyFromUtf8(batch + "/" + i))
+                            .setValue(
+                                    ByteString.copyFrom(new byte[valueBytes > 0 ? valueBytes : random.nextInt(9_000)]));
+                }
+                Insist.on(() -> client.kv().txn(txn.build()));
+            }
+            new Etcdctl(etcd.endpoint()).insist("defrag");
+            new Etcdctl(etcd.endpoint()).insist("snapshot", "save", saved.toString());
+        }
+        Path plain = directory.resolve("plain.db");
+        Tool.GARBOARD.output("snapshot", "export", saved.toString(), plain.toString());
+
+        assertThat(Files.size(plain)).isLessThan(Files.size(saved) * 105 / 100);
+        // It checks every page.
+        assertThat(Tool.ETCDUTL.run("snapshot", "status", plain.toString()).exitCode())
+                .isZero();
+    }
+
     private void assertEtcdServes(List<String> expected, String... source) throws Exception {
         Path plain = Files.createTempDirectory(directory, "out").resolve("plain.db");
-        Tool.GARBOARD.output(Stream.of(Stream.of("snapshot", "decrypt"), Stream.of(source), Stream.of(plain.toString()))
+        Tool.GARBOARD.output(Stream.of(Stream.of("snapshot", "export"), Stream.of(source), Stream.of(plain.toString()))
                 .flatMap(part -> part)
                 .toArray(String[]::new));
 

@@ -119,11 +119,8 @@ class BackendSwapTest {
             String[] restore = {
                 "snapshot", "restore", member.dataDirectory().toString(), "--data-dir=" + restored.dataDirectory()
             };
-            assertThat(Tool.GARBOARD.run(restore).err()).contains("in use by another process");
+            assertThat(Tool.GARBOARD.run(restore).err()).contains("a member is running");
             member.kill();
-            assertThat(Tool.GARBOARD.run(restore).err()).contains("entries in its WAL");
-            member.start();
-            member.stop();
             assertThat(run(Stream.of(
                                     List.of("env", "GARBOARD_BACKEND=sqlite"),
                                     Tool.GARBOARD.command(),

@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -155,6 +156,67 @@ class EtcdImportTest {
     private static long term(ServerProcess server) throws Exception {
         return Long.parseLong(
                 MemberState.etcdctl(server, "get any -w fields").replaceFirst("(?s).*\"RaftTerm\" : (\\d+).*", "$1"));
+    }
+
+    @Test
+    void preflightTakesAnyKindOfSettingsAndChecksThatTheyAreThisEtcds(@TempDir Path directory) throws Exception {
+        try (ServerProcess server = ServerProcess.launch(ETCD);
+                ServerProcess other = ServerProcess.launch(ETCD)) {
+            String data = "--data-dir=" + server.dataDirectory();
+            String variables = "--env-file="
+                    + Files.writeString(
+                            directory.resolve("etcd.env"), "ETCD_DATA_DIR=\"" + server.dataDirectory() + "\"\n");
+            Files.writeString(directory.resolve("config"), "data-dir: /data");
+            Path pod =
+                    Files.writeString(directory.resolve("etcd.yaml"), """
+                    spec:
+                      containers:
+                        - name: etcd
+                          command: [etcd, --config-file=/settings/config]
+                          volumeMounts: [{name: data, mountPath: /data}, {name: settings, mountPath: /settings}]
+                      volumes: [{name: data, hostPath: {path: %s}}, {name: settings, hostPath: {path: %s}}]
+                    """.formatted(server.dataDirectory(), directory));
+            Path k3s = Files.createSymbolicLink(
+                    Files.createDirectories(directory.resolve("server/db")).resolve("etcd"), server.dataDirectory());
+
+            assertThat(List.of(
+                            preflight(server, variables),
+                            preflight(server, "--", data),
+                            preflight(server, "--manifest=" + pod)))
+                    .allSatisfy(report -> assertThat(report).contains("Ready for the import"));
+            assertThat(preflight(other, variables))
+                    .contains("FAIL  members", "is another etcd")
+                    .doesNotContain("ok    quota");
+            assertThat(preflight(server, variables, "--", "--backup-config=/absent"))
+                    .contains("FAIL  flags: --backup-config");
+            assertThat(preflight(server, variables, "--", "--backend-option=absent=1"))
+                    .contains("FAIL  flags");
+            assertThat(preflight(server, "--", "--data-dir=" + k3s)).contains("external datastore", "Not ready");
+        }
+    }
+
+    @Test
+    void preflightKeepsAVoterWhoseClientPortIsClosed() throws Exception {
+        try (ClusterProcesses cluster = ClusterProcesses.launch(ETCD, 3)) {
+            ServerProcess hidden = cluster.member(1);
+            String closed = "http://127.0.0.1:" + ServerProcess.somePort();
+            hidden.stop();
+            hidden.startWithoutWaiting("--advertise-client-urls=" + closed);
+            hidden.awaitReady();
+            String data = "--data-dir=" + hidden.dataDirectory();
+
+            var report = Tool.GARBOARD.run("preflight", "--endpoints=" + hidden.endpoint(), "--", data);
+
+            assertThat(report.err()).contains("listens on its peer port");
+            assertThat(report.out()).contains("Ready for the import").doesNotContain("member remove");
+        }
+    }
+
+    private static String preflight(ServerProcess asked, String... arguments) throws Exception {
+        return Tool.GARBOARD
+                .run(Stream.concat(Stream.of("preflight", "--endpoints=" + asked.endpoint()), Stream.of(arguments))
+                        .toArray(String[]::new))
+                .out();
     }
 
     @Test

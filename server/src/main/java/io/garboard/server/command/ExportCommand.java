@@ -5,10 +5,13 @@ import io.garboard.backup.RestorePlan;
 import io.garboard.core.backup.SavedState;
 import io.garboard.core.datadir.DataDir;
 import io.garboard.lifecycle.restore.BackupRestoration;
+import io.garboard.lifecycle.restore.StoppedDirectory;
 import io.garboard.lifecycle.startup.DirState;
 import io.garboard.server.launch.DataDirectory;
+import io.garboard.server.wiring.ConfiguredBackends;
 import io.garboard.server.wiring.ScratchMember;
 import io.garboard.server.wiring.SnapshotDecryption;
+import io.garboard.server.wiring.StoppedMemberReader;
 import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
@@ -24,13 +27,14 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code garboard snapshot decrypt}: the way back to etcd, for which no member has to run. */
+/** {@code garboard snapshot export}: the way back to etcd, for which no member has to run. */
 @Command(
-        name = "decrypt",
+        name = "export",
+        aliases = "decrypt",
         description =
                 "Write a snapshot that etcd restores, from a snapshot, a stopped member's data directory or the automatic backups."
-                        + " It has all Secrets in plaintext.")
-final class DecryptCommand implements Callable<Integer> {
+                        + " It has all Secrets in plaintext. snapshot decrypt is the same command.")
+final class ExportCommand implements Callable<Integer> {
 
     @Mixin
     private final Output output = new Output();
@@ -77,6 +81,9 @@ final class DecryptCommand implements Callable<Integer> {
 
     private long revision;
 
+    /** Of the last entry in a data directory's WAL; 0 for other sources. */
+    private long term;
+
     @Override
     public Integer call() throws IOException {
         if (paths.size() != (backups.isGiven() ? 1 : 2)) {
@@ -92,13 +99,17 @@ final class DecryptCommand implements Callable<Integer> {
         String state = keepProxyEncryption
                 ? " is in clear except for values that a proxy encrypted"
                 : " has everything in clear";
+        if (term > 0) {
+            output.line("the member's WAL ends in term " + term);
+        }
         output.line("the last change in it has revision " + revision);
         output.result(
                 target + state + ": decrypted=" + values,
                 Output.object()
                         .put("file", target.toString())
                         .put("decrypted", values)
-                        .put("revision", revision));
+                        .put("revision", revision)
+                        .put("term", term));
         return 0;
     }
 
@@ -109,6 +120,9 @@ final class DecryptCommand implements Callable<Integer> {
         DataDir stopped = DataDirectory.at(source, walDir);
         if (!backups.isGiven() && !(Files.isDirectory(source) && DirState.isGarboards(stopped))) {
             try (SavedState state = SavedState.open(source, false, volume)) {
+                if (Files.isDirectory(source) && state.voters() > 1) {
+                    output.warn(StoppedMemberReader.ONE_OF_SEVERAL);
+                }
                 return write(state, target);
             }
         }
@@ -117,12 +131,17 @@ final class DecryptCommand implements Callable<Integer> {
         if (pluginDir != null) {
             flags.add("--plugin-dir=" + pluginDir);
         }
-        try (ScratchMember member = new ScratchMember(volume, flags, output::warn)) {
-            if (backups.isGiven()) {
-                restore(member);
-            } else {
-                member.copy(stopped);
+        ConfiguredBackends backends = ScratchMember.backends(flags);
+        if (!backups.isGiven()) {
+            StoppedDirectory.Content member =
+                    new StoppedMemberReader(backends).read(stopped, volume, false, output::warn);
+            try (SavedState state = member.state()) {
+                term = member.lastEntry().term();
+                return write(state, target);
             }
+        }
+        try (ScratchMember member = new ScratchMember(volume, backends, output::warn)) {
+            restore(member);
             try (SavedState state = member.snapshot()) {
                 return write(state, target);
             }

@@ -1,0 +1,172 @@
+package io.garboard.server.wiring;
+
+import io.garboard.config.ErrorText;
+import io.garboard.core.backup.SavedState;
+import io.garboard.core.backup.StoppedMember;
+import io.garboard.core.datadir.DataDir;
+import io.garboard.core.datadir.Markers;
+import io.garboard.core.datadir.Name;
+import io.garboard.core.membership.ClusterMembership;
+import io.garboard.core.raft.LogPosition;
+import io.garboard.core.raft.Membership;
+import io.garboard.core.storage.AppliedPosition;
+import io.garboard.core.wal.WalCorruptException;
+import io.garboard.core.wal.WalIdentity;
+import io.garboard.core.wal.WalOptions;
+import io.garboard.core.wal.WriteAheadLog;
+import io.garboard.lifecycle.restore.StoppedDirectory;
+import io.garboard.lifecycle.startup.DirState;
+import io.garboard.lifecycle.startup.StartEnvironment;
+import io.garboard.spi.files.DurableFiles;
+import io.garboard.spi.storage.ReadView;
+import io.garboard.spi.storage.StateMachineStorage;
+import io.garboard.spi.storage.StorageException;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.FileVisitOption;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads a stopped member for {@code snapshot export} and {@code snapshot restore}, from a copy of its files. If the backend has
+ * applied the whole WAL, it is saved as it is. Otherwise a {@link ScratchMember} applies the rest.
+ */
+public record StoppedMemberReader(ConfiguredBackends backends) implements StoppedDirectory {
+    public static final String ONE_OF_SEVERAL =
+            "this is one member of several, and it may lack acknowledged writes: compare the other members";
+
+    private static final String REMEDY = ": use another member, a snapshot or the backups";
+    private static final LogPosition NO_ENTRY = new LogPosition(0, 0);
+
+    @Override
+    public Content read(DataDir source, Path work, boolean lenient, Consumer<String> warnings) throws IOException {
+        try (ScratchMember scratch = new ScratchMember(work, backends, warnings)) {
+            DirState original = DirState.inspect(source);
+            copy(original, scratch.dir());
+            if (original.interrupted() != null) {
+                scratch.finishInterruptedSwap();
+            }
+            DirState state = DirState.inspect(scratch.dir());
+            checkBackend(source, state);
+            LogPosition last = lastEntry(original, state, lenient, warnings);
+            Membership members;
+            boolean isApplied;
+            try (StateMachineStorage backend =
+                            backends.engines(state.backend()).open(scratch.dir().path(Name.STORAGE));
+                    ReadView view = backend.openReadView()) {
+                members = ClusterMembership.raftMembership(view);
+                // A member that has just joined has applied all of its empty WAL.
+                isApplied = last == null
+                        ? lenient
+                        : !members.voters().isEmpty()
+                                && AppliedPosition.of(view).index() >= last.index();
+                if (isApplied) {
+                    StoppedMember.save(view, scratch.snapshotFile());
+                }
+            }
+            WalIdentity own = state.identity();
+            if (original.obsolete() || source.has(Name.SUPERSEDED) || original.exclusion() != null) {
+                warnings.accept(
+                        "this member's cluster has gone on without it, so it lacks the later writes: compare another member, or the backups");
+            } else if (members.voters().stream().anyMatch(id -> own == null || id != own.memberId())) {
+                warnings.accept(ONE_OF_SEVERAL);
+            }
+            return new Content(
+                    isApplied ? SavedState.open(scratch.snapshotFile(), false) : scratch.snapshot(),
+                    members.voters().size(),
+                    Objects.requireNonNullElse(last, NO_ENTRY));
+        } catch (StorageException e) {
+            throw new IOException(ErrorText.of(e), e);
+        }
+    }
+
+    private void checkBackend(DataDir source, DirState copy) throws IOException {
+        if (copy.engine() == DirState.Engine.CORRUPT) {
+            throw new IOException("the member in " + source.root() + " has found corruption in its backend" + REMEDY);
+        } else if (copy.engine() != DirState.Engine.PRESENT || copy.backend().isEmpty()) {
+            throw new IOException(source.path(Name.STORAGE) + " holds no readable data" + REMEDY);
+        } else if (!backends.catalog().names().contains(copy.backend())) {
+            throw new IOException(
+                    source.path(Name.ENGINE) + " is corrupt, or names a backend that is not installed: '"
+                            + copy.backend()
+                            + "'. If the member has used that backend, add its plug-in to --plugin-dir. Otherwise correct the file");
+        }
+    }
+
+    /** Null if the WAL is ignored, or corrupt. A start repairs such a WAL without a loss, or fails. */
+    private static @Nullable LogPosition lastEntry(
+            DirState original, DirState copy, boolean lenient, Consumer<String> warnings) throws IOException {
+        if (!lenient && !copy.hasWal()) {
+            throw new IOException("there is no WAL in " + original.dir().wal()
+                    + ": if the member ran with --wal-dir, copy its files here, or give that flag to snapshot export");
+        }
+        WalIdentity identity = copy.identity();
+        if (identity != null && !(lenient && original.obsolete())) {
+            try (WriteAheadLog log = WriteAheadLog.open(
+                    StartEnvironment.system().wal(copy.dir()),
+                    copy.dir().wal(),
+                    identity,
+                    WalOptions.DEFAULT.withSmallSegments())) {
+                if (log.hardState().missing().index() > log.lastIndex()) {
+                    warnings.accept(
+                            "this member's WAL has lost acknowledged writes: compare another member, or the backups");
+                }
+                return new LogPosition(log.lastIndex(), log.term(log.lastIndex()));
+            } catch (WalCorruptException e) {
+                warnings.accept("the WAL is corrupt: " + e.getMessage());
+            }
+        }
+        if (lenient) {
+            warnings.accept("only the backend is restored: writes that are only in the WAL are lost");
+        }
+        return null;
+    }
+
+    private static void copy(DirState state, DataDir target) throws IOException {
+        DataDir source = state.dir();
+        if (state.incomplete()) {
+            throw new IOException(
+                    "the member in " + source.root()
+                            + " was replacing its data: use another member, a kept copy that garboard inspect lists, or the backups");
+        }
+        // A member that was restored has no lock file until it starts.
+        try (FileChannel lockFile =
+                source.has(Name.LOCK) ? FileChannel.open(source.path(Name.LOCK), StandardOpenOption.READ) : null) {
+            if (lockFile != null && lockFile.tryLock(0, Long.MAX_VALUE, true) == null) {
+                throw new IOException(
+                        "a member is running in " + source.root() + ": stop it first, or use snapshot save");
+            }
+            // The parts of an interrupted swap can be anywhere in the member's directory.
+            for (Name part : state.interrupted() == null ? List.of(Name.STORAGE, Name.SNAP) : List.of(Name.MEMBER)) {
+                copyTree(source.path(part), target.path(part));
+            }
+            for (String name : source.walFiles()) {
+                copyTree(source.wal().resolve(name), target.wal().resolve(name));
+            }
+            target.markers().set(Markers.Flag.LOCK, true);
+        }
+    }
+
+    private static void copyTree(Path from, Path to) throws IOException {
+        if (Files.notExists(from)) {
+            return;
+        }
+        try (Stream<Path> files = Files.walk(from, FileVisitOption.FOLLOW_LINKS)) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
+                Path target = to.resolve(from.relativize(file));
+                DurableFiles.createDirectories(Objects.requireNonNull(target.getParent()));
+                Files.copy(file, target, StandardCopyOption.REPLACE_EXISTING);
+            }
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
+        }
+    }
+}
