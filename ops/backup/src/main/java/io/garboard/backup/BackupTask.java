@@ -240,7 +240,12 @@ public final class BackupTask implements AutoCloseable {
 
     /** How many histories in the store are neither this cluster's nor replaced by it; 0 if another member saves. Any thread. */
     public int otherHistories() {
-        return timeline().isPresent() ? timelines.rivals() : 0;
+        return otherLineages().size();
+    }
+
+    /** Those histories. Any thread. */
+    public List<OtherLineage> otherLineages() {
+        return timeline().isPresent() ? timelines.rivals() : List.of();
     }
 
     /** The timeline of a copy of this cluster that writes to the store too; empty if there is none, or if another member saves. Any thread. */

@@ -46,7 +46,7 @@ final class TimelineKeeper {
 
     private volatile BooleanSupplier mayWrite = () -> true;
 
-    private volatile List<String> lastRivals = List.of();
+    private volatile List<OtherLineage> lastRivals = List.of();
 
     /** The newest file of each rival at the last audit. */
     private Map<String, BackupFile> rivalEnds = Map.of();
@@ -82,9 +82,9 @@ final class TimelineKeeper {
         return mayWrite.getAsBoolean();
     }
 
-    /** How many histories of other clusters the last audit found. Any thread. */
-    int rivals() {
-        return lastRivals.size();
+    /** What the last audit found. Any thread. */
+    List<OtherLineage> rivals() {
+        return lastRivals;
     }
 
     /** The timeline of a cluster that has an ancestor in common with this one, and wrote between the last two audits; empty if none. Any thread. */
@@ -151,6 +151,11 @@ final class TimelineKeeper {
         timeline.saved().replace(List.of(), own.files());
         ancestors = started;
         audits.begin(now);
+        lastRivals = List.of();
+        if (listsAll) {
+            // The member may have started on an old disk, and each write from now on is lost by going back.
+            audits.end();
+        }
         // Also without a complete chain: its full backup may still be on its way.
         spool.begin(timeline, own.files().isEmpty() ? null : own.last());
         LOG.info(
@@ -223,13 +228,17 @@ final class TimelineKeeper {
         }
         List<String> rivals = rivals(timeline.id(), catalog);
         listsAll = !rivals.isEmpty();
-        if (!rivals.isEmpty() && !rivals.equals(lastRivals)) {
+        if (!rivals.isEmpty()
+                && !rivals.equals(
+                        lastRivals.stream().map(OtherLineage::timeline).toList())) {
             LOG.warn(
                     "backup: the store holds other lineages, so a restore needs --timeline. If another cluster writes there, give it a store of its own; see garboard backup list: own={} others={}",
                     timeline.id(),
                     rivals);
         }
-        lastRivals = rivals;
+        lastRivals = rivals.stream()
+                .map(rival -> OtherLineage.of(catalog, rival, timeline.id(), member.clusterId()))
+                .toList();
         noticeLiveRival(catalog, timeline.id(), rivals);
     }
 

@@ -28,6 +28,8 @@ import io.garboard.core.snapshot.IncomingSnapshots;
 import io.garboard.core.snapshot.PreparedSnapshot;
 import io.garboard.core.storage.AppliedPosition;
 import io.garboard.core.storage.BufferedStorage;
+import io.garboard.core.storage.EngineView;
+import io.garboard.core.storage.VerifiedStorage;
 import io.garboard.core.watch.WatchHub;
 import io.garboard.etcd.rpc.LeaseGrantResponse;
 import io.garboard.spi.storage.StorageException;
@@ -87,6 +89,7 @@ public final class ReplicatedState implements StateMachine {
     private final int checkpointRows;
     private long nextCheckpointStepNanos;
     private final ArrayList<PendingChange> changed = new ArrayList<>();
+    private volatile boolean outranWal;
 
     /**
      * @param answerMemory for the answers to commands
@@ -147,6 +150,27 @@ public final class ReplicatedState implements StateMachine {
         if (snapshots != null) {
             snapshots.keepWal();
         }
+    }
+
+    @Override
+    public boolean prepareToOutrunWal() throws IOException {
+        if (snapshots == null) {
+            return false;
+        }
+        // A file that was copied while it was written can mix pages of several commits.
+        try (EngineView view = storage.openEngineView()) {
+            VerifiedStorage.verifyAll(view.view());
+        } catch (StorageException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+        snapshots.keepWal();
+        outranWal = true;
+        return true;
+    }
+
+    /** Any thread. */
+    public boolean hasOutrunWal() {
+        return outranWal;
     }
 
     @Override

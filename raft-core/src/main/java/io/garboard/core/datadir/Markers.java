@@ -180,6 +180,25 @@ public record Markers(DataDir dir) {
             set(files(), Name.FOUNDED_ALONE, on);
         }
 
+        /** Whether the last start in this place had {@code --force-new-cluster}. False for a copy at another path. */
+        public boolean hadForceFlag() throws IOException {
+            return files().contains(forceMarker());
+        }
+
+        public void setHadForceFlag(boolean on) throws IOException {
+            if (on) {
+                files().add(forceMarker());
+            } else if (!files().suffixes(Name.FORCED.text()).isEmpty()) {
+                files().removeAll(Name.FORCED.text());
+            }
+        }
+
+        private String forceMarker() {
+            return Name.FORCED.text()
+                    + Integer.toHexString(
+                            directory.toAbsolutePath().normalize().toString().hashCode());
+        }
+
         /** The random id that the WAL shares with its engine; none before its first start. */
         public List<String> ids() throws IOException {
             return files().suffixes(Name.WAL_ID.text());

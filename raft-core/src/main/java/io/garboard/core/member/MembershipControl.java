@@ -11,8 +11,10 @@ import io.garboard.core.peer.PeerNetwork;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.ResponseCallback;
 import io.garboard.etcd.rpc.MoveLeaderRequest;
+import io.garboard.etcd.rpc.ResponseHeader;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,19 +23,19 @@ public final class MembershipControl {
 
     private static final Logger LOG = LoggerFactory.getLogger(MembershipControl.class);
 
-    private final long clusterId;
+    private final Supplier<ResponseHeader> headers;
     private final MemberServices services;
     private final ClusterMembership cluster;
     private final PeerNetwork network;
     private final PeerAddresses addresses;
 
     MembershipControl(
-            long clusterId,
+            Supplier<ResponseHeader> headers,
             MemberServices services,
             ClusterMembership cluster,
             PeerNetwork network,
             PeerAddresses addresses) {
-        this.clusterId = clusterId;
+        this.headers = headers;
         this.services = services;
         this.cluster = cluster;
         this.network = network;
@@ -41,7 +43,11 @@ public final class MembershipControl {
     }
 
     public long clusterId() {
-        return clusterId;
+        return headers.get().getClusterId();
+    }
+
+    public long revision() {
+        return headers.get().getRevision();
     }
 
     public NodeStatus status() {

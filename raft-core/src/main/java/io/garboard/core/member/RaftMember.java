@@ -359,6 +359,11 @@ public final class RaftMember implements Member, AutoCloseable {
         return founder.isInDoubt();
     }
 
+    /** Whether this start found the backend ahead of the WAL, and no other voter had the rest. */
+    public boolean mayLackWrites() {
+        return machine.hasOutrunWal();
+    }
+
     /** For tests. */
     MvccStore store() {
         return state.store();
@@ -405,7 +410,7 @@ public final class RaftMember implements Member, AutoCloseable {
     }
 
     public MembershipControl membership() {
-        return new MembershipControl(header().getClusterId(), services, state.members(), network, addresses);
+        return new MembershipControl(this::header, services, state.members(), network, addresses);
     }
 
     public BackupService backup() {

@@ -63,6 +63,9 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
             if (snapshot != null) {
                 catchUp(log, snapshot);
             }
+            if (!hasOthers(stateMachine) && stateMachine.membership().isVoter(config.memberId())) {
+                skipToBackend(log, stateMachine);
+            }
             if (hasOthers(stateMachine) && applied.index() < log.firstIndex() - 1) {
                 // A quarantine has made its copy already.
                 if (!stateMachine.isRebuilding() || applied.index() > 0) {
@@ -152,6 +155,19 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
                             snapshot.index(),
                             state.missing()));
         }
+    }
+
+    /** A copy of a running member's directory can have a later backend than WAL. Without another voter, nothing has more. */
+    private static void skipToBackend(WriteAheadLog log, StateMachine stateMachine) throws IOException {
+        LogPosition applied = stateMachine.applied();
+        if (applied.index() <= log.lastIndex() || stateMachine.isRebuilding() || !stateMachine.prepareToOutrunWal()) {
+            return;
+        }
+        LOG.error(
+                "the WAL ends at entry {}, before the backend's {}, as in a copy of a running member's directory. Starting on the backend, and keeping the WAL as a copy: later writes may be missing",
+                log.lastIndex(),
+                applied.index());
+        log.reset(applied, new HardState(Math.max(log.hardState().term(), applied.term()) + 1, 0, applied.index()));
     }
 
     /** The state has lost what was durable, and the log does not go back so far: another member has both. */
@@ -294,6 +310,7 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
             if (snapshot != null) {
                 catchUp(log, snapshot);
             }
+            skipToBackend(log, state);
             long applied = state.applied().index();
             if (applied > log.lastIndex()) {
                 throw new UnusableDataException("the applied index is " + applied + ", but the WAL ends at "

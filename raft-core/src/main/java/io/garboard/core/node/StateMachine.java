@@ -48,6 +48,15 @@ public interface StateMachine {
     default void keepWal() throws IOException {}
 
     /**
+     * The state is ahead of the WAL, and no other voter has the rest. Verifies the state, and keeps a copy of the WAL. At start.
+     *
+     * @return false if it cannot do so, in which case the WAL must not be replaced
+     */
+    default boolean prepareToOutrunWal() throws IOException {
+        return false;
+    }
+
+    /**
      * The members as of the last applied entry; {@link Membership#EMPTY} before the first. Called at start, and after each
      * batch with an {@link EntryType#CONFIG} entry: what it returns then is what consensus goes by from there on.
      */

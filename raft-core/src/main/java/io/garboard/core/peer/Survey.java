@@ -66,10 +66,15 @@ public record Survey(
         return statuses.stream().map(ManagedStatus::getName).distinct().sorted().toList();
     }
 
-    /** The name of the one that has applied the most. There must be one. */
-    public static String newest(List<ManagedStatus> statuses) {
-        return Collections.max(statuses, Comparator.comparingLong(ManagedStatus::getAppliedIndex))
-                .getName();
+    /** The one that has the most data. There must be one. Members that restored different snapshots have the same index. */
+    public static ManagedStatus newest(List<ManagedStatus> statuses) {
+        // Earlier releases report no revision.
+        boolean comparable = statuses.stream().allMatch(each -> each.getRevision() > 0 || each.getAppliedIndex() == 0);
+        return Collections.max(
+                statuses,
+                Comparator.<ManagedStatus>comparingLong(each -> comparable ? each.getRevision() : 0)
+                        .thenComparingLong(ManagedStatus::getAppliedIndex)
+                        .thenComparing(ManagedStatus::getName, Comparator.reverseOrder()));
     }
 
     public static ManagedMember describe(ClusterMember member) {

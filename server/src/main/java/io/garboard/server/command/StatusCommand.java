@@ -4,23 +4,18 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.garboard.client.MemberClient;
 import io.garboard.config.ErrorText;
 import io.garboard.console.health.ProblemCode;
-import io.garboard.console.overview.Overviews;
-import io.garboard.console.overview.Splits;
 import io.garboard.console.wire.ConsoleGrpc;
-import io.garboard.console.wire.Finding;
-import io.garboard.console.wire.MemberOverview;
 import io.garboard.console.wire.OverviewResponse;
 import io.garboard.proxy.WaitingListeners;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -45,63 +40,23 @@ final class StatusCommand implements Callable<Integer> {
     @Mixin
     private final Output output = new Output();
 
-    private final List<OverviewResponse> answers = new ArrayList<>();
-
     @Override
     public Integer call() throws IOException, InterruptedException {
-        List<String> endpoints = connection.endpoints();
-        Map<String, String> failures = askAll(endpoints, true);
-        if (answers.isEmpty()) {
-            output.json(new StatusReport(OverviewResponse.getDefaultInstance(), failures, Instant.now()).json());
+        StatusReport report = new StatusQuery(this::askAll, InstantSource.system()).run(connection.endpoints());
+        Map<String, String> failures = report.failures();
+        if (report.overview().getMembersCount() == 0) {
+            output.json(report.json());
             throw new IOException(String.join("; ", new LinkedHashSet<>(failures.values()))
                     + StatusReport.whereToLook(failures)
                             .map(hint -> ". " + hint)
                             .orElse(""));
         }
-        List<String> clusters = answers.stream()
-                .map(OverviewResponse::getClusterId)
-                .filter(id -> !id.isEmpty())
-                .distinct()
-                .toList();
-        if (clusters.size() > 1) {
-            throw new IOException("the endpoints belong to different clusters, " + String.join(" and ", clusters)
-                    + ". If they should be one cluster, it has split: see docs/"
-                    + ProblemCode.CLUSTER_SPLIT.runbook() + ". Otherwise ask them one at a time");
-        }
-        // Before the others are asked, whose loopback URLs may lead to a copy on this machine.
-        Optional<Finding> split = Splits.among(answers, Instant.now());
-        askUnreached(endpoints, clusters);
-        OverviewResponse.Builder overview = Overviews.combine(answers).toBuilder();
-        split.ifPresent(finding -> overview.addFindings(0, finding));
-        StatusReport report = new StatusReport(overview.build(), failures, Instant.now());
         report.print(output);
         return report.exitCode();
     }
 
-    /** A member that its peers cannot reach may wait or be cut off. It needs no login then, so it is sent no password. */
-    private void askUnreached(List<String> asked, List<String> clusters) throws IOException, InterruptedException {
-        int before = answers.size();
-        List<MemberOverview> missing = Overviews.combine(answers).getMembersList().stream()
-                .filter(member -> member.getRole() == MemberOverview.Role.UNREACHABLE)
-                .toList();
-        var unused = askAll(
-                missing.stream()
-                        .map(MemberOverview::getClientUrl)
-                        .filter(url -> !url.isEmpty()
-                                && !asked.contains(url)
-                                && !asked.contains(url.replaceFirst("^https?://", "")))
-                        .toList(),
-                false);
-        // A sidecar advertises a loopback URL, which may lead to another store here.
-        answers.subList(before, answers.size())
-                .removeIf(answer -> answer.getPartial()
-                        ? missing.stream().noneMatch(member -> member.getName()
-                                .equals(answer.getMembers(0).getName()))
-                        : !clusters.contains(answer.getClusterId()));
-    }
-
-    /** Returns the errors by URL. */
-    private Map<String, String> askAll(List<String> urls, boolean withUser) throws IOException, InterruptedException {
+    private StatusQuery.Responses askAll(List<String> urls, boolean withUser) throws IOException, InterruptedException {
+        List<OverviewResponse> answers = new ArrayList<>();
         Map<String, Future<OverviewResponse>> pending = new LinkedHashMap<>();
         Map<String, String> failures = new LinkedHashMap<>();
         ExecutorService threads = Executors.newCachedThreadPool();
@@ -120,7 +75,7 @@ final class StatusCommand implements Callable<Integer> {
         } finally {
             threads.shutdownNow();
         }
-        return failures;
+        return new StatusQuery.Responses(answers, failures);
     }
 
     private static OverviewResponse ask(MemberClient client) throws IOException, InterruptedException {

@@ -18,13 +18,13 @@ import java.util.regex.Pattern;
  *
  * @param failures the errors of the endpoints that gave no overview
  */
-record StatusReport(OverviewResponse overview, Map<String, String> failures, Instant now) {
+public record StatusReport(OverviewResponse overview, Map<String, String> failures, Instant now) {
     private static final int WARNING = 3;
     private static final int URGENT = 4;
     private static final Pattern LOCAL = Pattern.compile("unixs?:|(https?://)?(127\\.|localhost:|\\[::1])");
 
     /** A member that has only just failed is not on the list yet. */
-    int exitCode() {
+    public int exitCode() {
         boolean lacksVoter =
                 overview.getFactsList().stream().anyMatch(fact -> fact.getName().equals("majority"));
         if (overview.getFindingsList().stream().anyMatch(Finding::getUrgent)

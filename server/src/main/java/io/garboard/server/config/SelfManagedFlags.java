@@ -64,7 +64,7 @@ public final class SelfManagedFlags {
             return null;
         }
         if (flags.bool("force-new-cluster")) {
-            throw new ConfigException("--force-new-cluster would act at every restart of a self-managed member: use"
+            throw new ConfigException("--force-new-cluster does not apply to a self-managed member: use"
                     + " --continue-from-id and --continue-from-member");
         }
         if (flags.bool(EXTERNAL)) {

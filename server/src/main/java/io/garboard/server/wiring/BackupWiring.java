@@ -5,10 +5,10 @@ import io.garboard.backup.BackupProviders;
 import io.garboard.backup.BackupTask;
 import io.garboard.backup.SavedMember;
 import io.garboard.console.health.Problem;
-import io.garboard.console.health.ProblemCode;
 import io.garboard.core.datadir.Engines;
 import io.garboard.core.datadir.Name;
 import io.garboard.core.member.RaftMember;
+import io.garboard.lifecycle.health.BackupStoreCheck;
 import io.garboard.proxy.metrics.MetricsRegistry;
 import io.garboard.proxy.tls.NativeCrypto;
 import io.garboard.server.config.ConfigException;
@@ -25,6 +25,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -205,33 +206,20 @@ final class BackupWiring implements AutoCloseable {
         return "saved: " + running.saveNow().name();
     }
 
-    void check(Consumer<Problem> found) {
+    void check(boolean selfManaged, Supplier<String> writersFull, Consumer<Problem> found) {
         BackupTask running = task;
-        String error = running == null ? "" : running.error();
-        if (!error.isEmpty()) {
-            found.accept(ProblemCode.BACKUP_FAILING.of("Backups fail at " + error));
+        if (running != null) {
+            new BackupStoreCheck(running, selfManaged, writersFull).run(found);
         }
-        String rival = running == null ? "" : running.liveRival();
-        if (!rival.isEmpty()) {
-            found.accept(ProblemCode.CLUSTER_SPLIT
-                    .of("Another cluster that descends from the same data is writing to the backup store, on timeline "
-                            + rival)
-                    .about("backups"));
-        }
+    }
+
+    boolean isSavedBy(String name) {
+        return backup != null && backup.member().equals(name);
     }
 
     String savedFull() {
         BackupTask running = task;
         return running == null ? "" : running.savedFull();
-    }
-
-    void checkSharing(String writersFull, Consumer<Problem> found) {
-        BackupTask running = task;
-        if (running != null) {
-            running.lacks(writersFull)
-                    .ifPresent(name -> found.accept(ProblemCode.BACKUP_STORE_SPLIT.of(
-                            "The members do not share one backup store: this one lacks " + name)));
-        }
     }
 
     @Override

@@ -140,7 +140,7 @@ final class HealthWiring implements AutoCloseable {
     /** Adds the checks of a running member, and returns its console. */
     ConsoleService started(
             Member member, MetricsRegistry registry, BackupWiring backup, @Nullable EncryptionConfig encryption) {
-        add(backup::check);
+
         add(new PeerTrustCheck(config.proxy().api().tls(), config.proxy().peerTls(), member.auth()::isEnabled));
         register(registry);
         PeerCheck peers = new PeerCheck(member, System::nanoTime);
@@ -155,7 +155,8 @@ final class HealthWiring implements AutoCloseable {
         add(new DriftCheck(peers::reportsByName));
         List<Fact> settings =
                 ComparedSettings.of(member.metrics().value(MemberMetric.QUOTA_BYTES), encryption, backup.config());
-        add(found -> backup.checkSharing(backups.writer().getBackupFull(), found));
+        add(found -> backup.check(
+                config.selfManaged() != null, () -> backups.writer().getBackupFull(), found));
         activity(() -> member.hasLeader() ? "catching up with the leader" : "");
         publish = () -> member.publishHealth(backups.own()
                 .setBackupFull(backup.savedFull())

@@ -8,6 +8,7 @@ import io.garboard.core.node.FaultHandler;
 import io.garboard.core.service.KubernetesPrefixes;
 import io.garboard.encryption.config.EncryptionConfig;
 import io.garboard.encryption.config.KeyServiceCatalog;
+import io.garboard.lifecycle.health.RecoveryCheck;
 import io.garboard.proxy.ProxyServer;
 import io.garboard.proxy.WarmUp;
 import io.garboard.proxy.metrics.MetricsRegistry;
@@ -111,6 +112,11 @@ public final class MemberAssembly implements ServerAssembly {
         ProxyServer proxy = null;
         EncryptionWiring encryption = null;
         HealthWiring health = starter.host().health();
+        health.add(new RecoveryCheck(
+                member,
+                starter.host().startup().flags(),
+                starter.advertisedUrls(),
+                backup.isSavedBy(config.core().name())));
         ConsoleService console = health.started(member, metrics, backup, encryptionConfig);
         try {
             encryption =

@@ -75,14 +75,24 @@ record MemberStarter(
     }
 
     /** Empty if the flag has its default, which says nothing about where the member is. */
-    private List<String> advertisedUrls() {
+    List<String> advertisedUrls() {
         List<String> urls = config.initialCluster().advertisedPeerUrls();
         return urls.equals(List.of("http://localhost:2380")) ? List.of() : urls;
     }
 
     /** Keeps clients and probes away until a cluster that misses this member has had time to call. */
-    private Started settle(Started started) throws InterruptedException {
+    private Started settle(Started started) throws IOException, InterruptedException {
         RaftMember member = started.member();
+        try {
+            host.startup().started();
+        } catch (IOException e) {
+            try {
+                member.close();
+            } catch (StorageException close) {
+                e.addSuppressed(close);
+            }
+            throw e;
+        }
         Bootstrap.followMove(
                 member.membership(), advertisedUrls(), config.initialCluster().members());
         PeerTlsConfig tls = config.proxy().peerTls();

@@ -24,6 +24,7 @@ import io.garboard.spi.storage.StorageException;
 import io.micrometer.core.instrument.Gauge;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -210,6 +211,8 @@ final class SelfManagement implements AutoCloseable {
         if (ignored != null) {
             found.accept(ignored.ignoredSetting());
         }
+        Optional.ofNullable(reconciler)
+                .ifPresent(running -> running.spentSettings().forEach(found));
         String error = departure.clusterFileError();
         if (!error.isEmpty()) {
             found.accept(ProblemCode.CLUSTER_FILE_INVALID.of("The cluster file is invalid: " + error));

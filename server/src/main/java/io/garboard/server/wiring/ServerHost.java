@@ -29,6 +29,7 @@ import java.io.InterruptedIOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
@@ -133,6 +134,10 @@ final class ServerHost implements Startup.Host, StoreBackups.Host {
         EtcdImport.checkLayout(dir);
         StoppedEtcd.lock(dir.root()).close();
         AtomicReference<@Nullable EtcdImport> running = new AtomicReference<>();
+        health.add(found -> Optional.ofNullable(running.get())
+                .map(EtcdImport::waiting)
+                .map(Waiting::problem)
+                .ifPresent(found));
         change(() -> activity(running.get()), () -> {
             try (EtcdImport etcd = new EtcdImport(
                     dir,

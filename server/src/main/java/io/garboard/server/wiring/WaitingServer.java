@@ -4,7 +4,6 @@ import io.garboard.console.Answer;
 import io.garboard.console.ConsoleService;
 import io.garboard.console.health.ProblemList;
 import io.garboard.console.overview.Overviews;
-import io.garboard.console.wire.MemberOverview;
 import io.garboard.console.wire.OverviewRequest;
 import io.garboard.console.wire.OverviewResponse;
 import io.garboard.core.peer.wire.ManagedStatus;
@@ -118,16 +117,8 @@ final class WaitingServer implements AutoCloseable {
         started.overview(
                 new RequestContext(0, ANONYMOUS, Long.MAX_VALUE), OverviewRequest.getDefaultInstance(), answer);
         return answer.future()
-                .thenApply(WaitingServer::markWaiting)
+                .thenApply(Overviews::waiting)
                 .exceptionally(refused -> Overviews.partial(problems.memberName(), problems.outages()));
-    }
-
-    private static OverviewResponse markWaiting(OverviewResponse overview) {
-        OverviewResponse.Builder marked = overview.toBuilder();
-        marked.getMembersBuilderList().stream()
-                .filter(MemberOverview.Builder::getHere)
-                .forEach(self -> self.setRole(MemberOverview.Role.WAITING));
-        return marked.build();
     }
 
     @Override

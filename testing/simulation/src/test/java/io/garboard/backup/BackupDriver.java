@@ -3,7 +3,6 @@ package io.garboard.backup;
 import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Map;
 import java.util.Optional;
@@ -15,7 +14,7 @@ public final class BackupDriver {
 
     public static final Duration CHANGES_EVERY = Duration.ofSeconds(10);
 
-    private final BackupTask task;
+    public final BackupTask task;
 
     public BackupDriver(
             SavedMember member,
@@ -30,7 +29,8 @@ public final class BackupDriver {
                 Map.of(),
                 Optional.empty(),
                 day,
-                CHANGES_EVERY,
+                // The store is audited every 30 intervals.
+                Duration.ofSeconds(1),
                 Duration.ZERO,
                 new Retention(day, day, day, day),
                 64,
@@ -44,27 +44,12 @@ public final class BackupDriver {
         task.fulls.step();
         task.capture.step();
         task.upload.step();
+        if (task.timeline().isEmpty()) {
+            task.sharing.step();
+        }
     }
 
     public long savedRevision() {
         return task.savedRevision();
-    }
-
-    /** {@code garboard backup supersede} for every other lineage. Returns false if this member has saved nothing. */
-    public boolean supersedeOthers(BackupStore store, Instant now) throws IOException {
-        String own = task.timeline()
-                .filter(timeline -> task.savedRevision() > 0)
-                .map(Timeline::id)
-                .orElse("");
-        Catalog catalog = Catalog.read(store);
-        if (catalog.heads().stream().noneMatch(head -> head.timeline().equals(own))) {
-            return false;
-        }
-        for (BackupHistory head : catalog.heads()) {
-            if (!head.timeline().equals(own)) {
-                TimelineLink.replacing(head, own, now).writeTo(store);
-            }
-        }
-        return true;
     }
 }

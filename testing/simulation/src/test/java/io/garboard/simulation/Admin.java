@@ -58,6 +58,11 @@ record Admin(OperatorSimulation simulation) {
         setup.held = null;
     }
 
+    void putBack(Setup setup, DiskImage image) {
+        empty(setup);
+        image.putOn(setup);
+    }
+
     <T> T call(Setup at, String what, BiConsumer<Member, ResponseCallback<T>> request) {
         String error = "it does not serve";
         for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
@@ -99,31 +104,25 @@ record Admin(OperatorSimulation simulation) {
                 at, "member remove", (member, done) -> member.cluster().memberRemove(INTERNAL, request, done));
     }
 
-    /** Records where a member is now. */
-    void update(Setup setup, Setup at) {
-        MemberUpdateRequest request = MemberUpdateRequest.newBuilder()
-                .setID(idOf(setup, at))
-                .addAllPeerURLs(setup.machine.urls)
-                .build();
+    void promote(long id, Setup at) {
+        MemberPromoteRequest request =
+                MemberPromoteRequest.newBuilder().setID(id).build();
+        var unused = this.<MemberPromoteResponse>call(
+                at, "member promote", (member, done) -> member.cluster().memberPromote(INTERNAL, request, done));
+    }
+
+    void update(long id, String url, Setup at) {
+        MemberUpdateRequest request =
+                MemberUpdateRequest.newBuilder().setID(id).addPeerURLs(url).build();
         var unused = this.<MemberUpdateResponse>call(
                 at, "member update", (member, done) -> member.cluster().memberUpdate(INTERNAL, request, done));
     }
 
-    /** Makes the machine an empty member of the other one's cluster, in place of any that it was. */
-    void add(Setup setup, Setup at) {
-        switchOff(setup);
-        empty(setup);
-        if (simulation.kind == Setup.Kind.SELF_MANAGED) {
-            switchOn(setup);
-            return;
-        }
-        long before = idOf(setup, at);
-        if (before != 0) {
-            remove(before, at);
-        }
+    /** {@code etcdctl member add}, and the flags that it prints. Returns the id. */
+    long add(Setup setup, Setup at, boolean learner) {
         MemberAddRequest request = MemberAddRequest.newBuilder()
                 .addAllPeerURLs(setup.machine.urls)
-                .setIsLearner(true)
+                .setIsLearner(learner)
                 .build();
         MemberAddResponse added =
                 call(at, "member add", (member, done) -> member.cluster().memberAdd(INTERNAL, request, done));
@@ -132,34 +131,47 @@ record Admin(OperatorSimulation simulation) {
                 .map(member -> (member.getName().isEmpty() ? setup.machine.name : member.getName()) + "="
                         + member.getPeerURLs(0))
                 .collect(Collectors.joining(",")));
-        // A learner that loses its first start is a story of its own.
+        return added.getMember().getID();
+    }
+
+    /** {@code kubeadm join} on an empty disk, which fails if the member list needs any other change. */
+    void join(Setup setup, Setup at) {
+        switchOff(setup);
+        empty(setup);
+        long id = add(setup, at, true);
+        // A learner that loses its first start is a mistake of its own.
         boolean crashes = simulation.crashesInSteps;
         simulation.crashesInSteps = false;
         switchOn(setup);
-        MemberPromoteRequest promotion = MemberPromoteRequest.newBuilder()
-                .setID(added.getMember().getID())
-                .build();
-        var unused = this.<MemberPromoteResponse>call(
-                at, "member promote", (member, done) -> member.cluster().memberPromote(INTERNAL, promotion, done));
+        promote(id, at);
         simulation.crashesInSteps = crashes;
     }
 
-    /** The last step of the runbooks. */
-    void retireOldBackups() throws IOException {
-        for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
-            for (Setup setup : simulation.setups) {
-                if (setup.bucket == null
-                        || (setup.serves()
-                                && setup.life()
-                                        .writer
-                                        .supersedeOthers(
-                                                setup.bucket, setup.life().now()))) {
-                    return;
-                }
+    /** Grows or shrinks a healthy cluster, as the manual says. */
+    void resize(int size) {
+        List<Setup> setups = simulation.setups;
+        while (setups.size() < size) {
+            Setup added = simulation.newMachine();
+            if (simulation.kind == Setup.Kind.SELF_MANAGED) {
+                setups.forEach(setup -> setup.setList(Setup.list(setups)));
+                switchOn(added);
+            } else {
+                join(added, setups.get(0));
             }
-            simulation.runFor(SECOND);
         }
-        throw new Violation("the cluster takes no backups");
+        while (setups.size() > size) {
+            Setup leaving = simulation.any();
+            List<Setup> rest = simulation.except(leaving);
+            if (simulation.kind == Setup.Kind.SELF_MANAGED) {
+                setups.forEach(setup -> setup.setList(Setup.list(rest)));
+                simulation.await("the member leaves", () -> rest.stream()
+                        .allMatch(setup -> setup.serves()
+                                && setup.life().member.membership().members().size() == rest.size()));
+            } else {
+                remove(idOf(leaving, rest.get(0)), rest.get(0));
+            }
+            simulation.retire(leaving);
+        }
     }
 
     Path saveSnapshot(Setup from) throws IOException {

@@ -15,8 +15,17 @@ final class BucketInMemory implements BackupStore {
 
     private final NavigableMap<String, byte[]> files = new ConcurrentSkipListMap<>();
 
+    volatile boolean down;
+
+    private void requireUp() throws IOException {
+        if (down) {
+            throw new IOException("the backup store is down");
+        }
+    }
+
     @Override
-    public NewFile create(String name) {
+    public NewFile create(String name) throws IOException {
+        requireUp();
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         return new NewFile() {
             @Override
@@ -41,6 +50,7 @@ final class BucketInMemory implements BackupStore {
 
     @Override
     public InputStream open(String name) throws IOException {
+        requireUp();
         byte[] content = files.get(name);
         if (content == null) {
             throw new FileNotFoundException(name);
@@ -49,7 +59,8 @@ final class BucketInMemory implements BackupStore {
     }
 
     @Override
-    public List<StoredFile> list() {
+    public List<StoredFile> list() throws IOException {
+        requireUp();
         return files.entrySet().stream()
                 .map(file -> new StoredFile(file.getKey(), file.getValue().length))
                 .toList();

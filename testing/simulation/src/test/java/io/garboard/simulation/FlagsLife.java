@@ -4,10 +4,12 @@ import static io.garboard.simulation.Violation.require;
 
 import io.garboard.backup.BackupDriver;
 import io.garboard.backup.SavedMember;
+import io.garboard.console.health.BackupCheck;
 import io.garboard.console.health.Check;
 import io.garboard.console.health.MemberCheck;
 import io.garboard.console.health.PeerCheck;
 import io.garboard.console.health.Problem;
+import io.garboard.console.health.ProblemCode;
 import io.garboard.console.health.ProblemList;
 import io.garboard.console.health.SplitCheck;
 import io.garboard.console.overview.ClusterOverview;
@@ -24,6 +26,8 @@ import io.garboard.core.member.bootstrap.MemberStorage;
 import io.garboard.core.peer.wire.StagedRestore;
 import io.garboard.core.service.BackupService;
 import io.garboard.core.service.Member;
+import io.garboard.lifecycle.health.BackupStoreCheck;
+import io.garboard.lifecycle.health.RecoveryCheck;
 import io.garboard.lifecycle.restore.StoreBackups;
 import io.garboard.lifecycle.selfmanaged.Reconciler;
 import io.garboard.lifecycle.selfmanaged.Waiting;
@@ -76,6 +80,8 @@ final class FlagsLife extends ManagedLife implements StoreBackups.Host {
     private EtcdImport etcd;
 
     private boolean isReady;
+    private boolean listensWhileWaiting;
+    private BackupCheck backupAges;
     private long turnedAwayNanos = Long.MIN_VALUE / 2;
 
     FlagsLife(OperatorSimulation simulation, Setup setup) {
@@ -122,6 +128,8 @@ final class FlagsLife extends ManagedLife implements StoreBackups.Host {
                     .map(Waiting::ignoredSetting)
                     .ifPresent(found);
         });
+        checks.add(found -> Optional.ofNullable(reconciler)
+                .ifPresent(running -> running.spentSettings().forEach(found)));
         check();
         prepare();
     }
@@ -157,6 +165,7 @@ final class FlagsLife extends ManagedLife implements StoreBackups.Host {
         } catch (StorageException e) {
             throw new Violation(machine.name + " cannot open its backend", e);
         }
+        startup.started();
         machine.disk.cancelCrash();
         machine.identity = result.identity();
         setup.failure = null;
@@ -174,9 +183,14 @@ final class FlagsLife extends ManagedLife implements StoreBackups.Host {
                     machine.random::nextLong,
                     () -> reconciler == null || reconciler.mayBackUp());
             plan(SECOND, "backup", this::backUp);
+            checks.add(new BackupStoreCheck(
+                    writer.task, managed != null, () -> backupAges.writer().getBackupFull()));
         }
+        checks.add(found -> new RecoveryCheck(member, startup.flags(), machine.urls, false).run(found));
         PeerCheck peers = new PeerCheck(member, simulation.schedule::nowNanos);
         checks.addAll(List.of(new MemberCheck(machine.name, member, simulation.schedule::nowNanos), peers));
+        backupAges = new BackupCheck(this::metric, peers::reports, BackupDriver.CHANGES_EVERY, this::now);
+        checks.add(backupAges);
         if (managed == null) {
             Bootstrap.followMove(
                     member.membership(), machine.urls, config.initialCluster().members());
@@ -187,6 +201,12 @@ final class FlagsLife extends ManagedLife implements StoreBackups.Host {
             plan(1, "ready", this::awaitReady);
             runMember(managed.started(member.membership(), reason -> exitReason = reason));
         }
+    }
+
+    private Map<Map<String, String>, Double> metric(String name) {
+        return writer != null && name.equals("garboard_backup_saved_timestamp_seconds")
+                ? Map.of(Map.of(), writer.task.savedMillis() / 1e3)
+                : Map.of();
     }
 
     private void awaitReady() {
@@ -215,9 +235,15 @@ final class FlagsLife extends ManagedLife implements StoreBackups.Host {
     private void check() {
         List<Problem> found = new ArrayList<>();
         checks.forEach(check -> check.run(found::add));
+        if (isRunning && !serves() && member.hasLeader()) {
+            found.add(ProblemCode.MEMBER_WAITING.of(machine.name + " is catching up with the leader"));
+        }
         problems.update(found);
+        listensWhileWaiting |= !problems.outages().isEmpty();
         if (isRunning) {
-            member.publishHealth(MemberHealth.newBuilder()
+            member.publishHealth(backupAges
+                    .own()
+                    .setBackupFull(writer == null ? "" : writer.task.savedFull())
                     .addAllFindings(problems.findings())
                     .build()
                     .toByteString());
@@ -225,19 +251,23 @@ final class FlagsLife extends ManagedLife implements StoreBackups.Host {
         plan(SECOND, "health", this::check);
     }
 
-    /** What {@code garboard status} gets from this member. */
+    /** What {@code garboard status} gets from this member; null while its client port is closed. */
     OverviewResponse overview() {
-        if (!isRunning) {
+        if (!serves() && !listensWhileWaiting) {
+            return null;
+        } else if (!isRunning) {
             return Overviews.partial(machine.name, problems.findings());
         }
         try {
-            return new ClusterOverview(
+            boolean served = serves();
+            OverviewResponse overview = new ClusterOverview(
                             client(),
                             problems,
                             new Facts(name -> Map.of(), false, MemberHealth::getDefaultInstance, this::now))
                     .read();
+            return served ? overview : Overviews.waiting(overview);
         } catch (IOException | Blocking.Gone e) {
-            return Overviews.partial(machine.name, problems.outages());
+            return null;
         } catch (InterruptedException e) {
             throw new IllegalStateException(e);
         }

@@ -36,6 +36,10 @@ final class Histories {
 
     /** @param clusters how many a person makes beside the present one; 0 ends the split */
     void splitByHand(int clusters) {
+        if (isSplitByHand && clusters == 0) {
+            // A cluster that was stopped may have had the last write.
+            overtakenNanos.remove(of(simulation.setups.get(0).life()));
+        }
         isSplitByHand = clusters > 0;
         unusedByHand = clusters;
     }
@@ -74,14 +78,29 @@ final class Histories {
         backedUp.merge(of(life), revision, Math::max);
     }
 
+    /** How many have taken writes. */
+    int clusters() {
+        return keysByRevision.size();
+    }
+
     Set<String> keys(Id id) {
         return new TreeSet<>(keysByRevision.getOrDefault(id, new TreeMap<>()).values());
     }
 
-    Set<String> backedUpKeys(Id id) {
+    /** The cluster's only disk was put back, so the revisions after this one are used again. */
+    void rolledBack(Id id, long revision) {
+        keysByRevision
+                .getOrDefault(id, new TreeMap<>())
+                .tailMap(revision, false)
+                .clear();
+        backedUp.remove(id);
+    }
+
+    /** Those that are in a backup, or on a disk that has this revision. */
+    Set<String> survivingKeys(Id id, long revision) {
         return new TreeSet<>(keysByRevision
                 .getOrDefault(id, new TreeMap<>())
-                .headMap(backedUp.getOrDefault(id, 0L), true)
+                .headMap(Math.max(revision, backedUp.getOrDefault(id, 0L)), true)
                 .values());
     }
 }

@@ -116,7 +116,10 @@ final class ManagedNetwork implements PeerNetwork {
                             other.member.header().getClusterId(), asked.clusterMembers(), asked.progress());
                 }
             }
-            throw new IOException("no member answered");
+            throw new IOException("no member answered"
+                    + (peerUrls.stream().anyMatch(url -> failsTls(List.of(url)))
+                            ? " (the certificate is not trusted)"
+                            : ""));
         };
     }
 
@@ -125,8 +128,17 @@ final class ManagedNetwork implements PeerNetwork {
         return addresses.stream()
                 .filter(address -> address.memberId() == memberId && peer(memberId) == null)
                 .findFirst()
-                .map(address -> new LinkError(
-                        failsTls(address.peerUrls()) ? LinkError.Kind.TLS : LinkError.Kind.OTHER, "no connection"));
+                .map(address -> new LinkError(errorAt(address.peerUrls()), "no connection"));
+    }
+
+    private LinkError.Kind errorAt(List<String> urls) {
+        ManagedMachine other = simulation.machineAt(urls.subList(0, 1));
+        if (other == null || other.off || simulation.isCut(life.machine, other)) {
+            return LinkError.Kind.OTHER;
+        }
+        return other.life == null
+                ? LinkError.Kind.REFUSED
+                : failsTls(urls) ? LinkError.Kind.TLS : LinkError.Kind.REJECTED;
     }
 
     private boolean isPeer(ManagedLife other) {
@@ -140,6 +152,14 @@ final class ManagedNetwork implements PeerNetwork {
     /** Whether the receiver turns this member away, because it has run before and has no history. */
     private boolean isLostTo(ManagedNetwork receiver) {
         return !handler.hasHistory() && receiver.handler.isStarted(id());
+    }
+
+    /** The rule of the proxy's {@code Whereabouts}: the process at the listed address keeps its place. */
+    private boolean isCloneTo(ManagedNetwork receiver) {
+        ManagedMachine original = life.machine.clonedFrom;
+        return original != null
+                && receiver.isPeer(receiver.reached(original.urls))
+                && original.life.network.id() == id();
     }
 
     private List<String> urlsOf(PeerAddress address) {
@@ -161,6 +181,7 @@ final class ManagedNetwork implements PeerNetwork {
                 if (isPeer(other)
                         && other.network.id() == memberId
                         && !other.network.handler.isRemoved(id())
+                        && !isCloneTo(other.network)
                         && !isLostTo(other.network)
                         && !other.network.isLostTo(this)) {
                     return other;
@@ -211,7 +232,7 @@ final class ManagedNetwork implements PeerNetwork {
             handler.removed(memberId);
         } else if (other.network.id() == memberId && isLostTo(other.network)) {
             handler.lostHistory(memberId);
-        } else if (other.network.id() == memberId) {
+        } else if (other.network.id() == memberId && !isCloneTo(other.network)) {
             receiver.introduced(new PeerAddress(id(), life.machine.urls));
             if (!listedUrls(id()).isEmpty() && !listedUrls(id()).equals(life.machine.urls)) {
                 other.network.follow(id(), life.machine.urls);
@@ -301,6 +322,7 @@ final class ManagedNetwork implements PeerNetwork {
             }
             if (delivered[0]) {
                 simulation.count("snapshots");
+                other.machine.snapshotIndex = file.header().index();
                 callback.delivered();
             } else {
                 callback.failed("not taken");

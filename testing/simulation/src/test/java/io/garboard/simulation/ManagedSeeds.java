@@ -10,6 +10,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
+import java.util.function.IntFunction;
 import java.util.stream.LongStream;
 
 /** Runs seeds of {@link ManagedSimulation} or {@link OperatorSimulation}. */
@@ -22,35 +23,42 @@ final class ManagedSeeds {
 
     private final BiFunction<Long, PrintStream, ManagedWorld> worlds;
     private final String option;
-    private final List<String> expected;
+    private final IntFunction<List<String>> expected;
 
     /** @param option of {@code bin/simulate}, which replays a seed */
-    private ManagedSeeds(BiFunction<Long, PrintStream, ManagedWorld> worlds, String option, List<String> expected) {
+    private ManagedSeeds(
+            BiFunction<Long, PrintStream, ManagedWorld> worlds, String option, IntFunction<List<String>> expected) {
         this.expected = expected;
         this.worlds = worlds;
         this.option = option;
     }
 
     static ManagedSeeds selfManaged() {
-        return new ManagedSeeds(ManagedSimulation::new, "--self-managed", List.of());
+        return new ManagedSeeds(ManagedSimulation::new, "--self-managed", seeds -> List.of());
     }
 
     static ManagedSeeds operator() {
-        return new ManagedSeeds(OperatorSimulation::new, "--operator", OperatorSimulation.EXPECTED);
+        return new ManagedSeeds(OperatorSimulation::new, "--operator", OperatorSimulation::expected);
     }
 
     /** What many seeds should have gone through, and these have not. */
-    List<String> missed() {
-        return expected.stream().filter(what -> !counts.containsKey(what)).toList();
+    List<String> missed(int seeds) {
+        return expected.apply(seeds).stream()
+                .filter(what -> !counts.containsKey(what))
+                .toList();
     }
 
     /** Returns the failures. */
     List<String> run(long first, int count, boolean traced) {
+        return run(first, count, !traced, traced);
+    }
+
+    List<String> run(long first, int count, boolean parallel, boolean traced) {
         Seeds.quiet();
         AtomicInteger finished = new AtomicInteger();
         Set<Long> failed = new ConcurrentSkipListSet<>();
         LongStream seeds = LongStream.range(first, first + count);
-        return (traced ? seeds : seeds.parallel())
+        return (parallel ? seeds.parallel() : seeds)
                 .mapToObj(seed -> {
                     String failure = run(seed, traced);
                     if (!failure.isEmpty()) {

@@ -9,6 +9,7 @@ import io.garboard.core.member.bootstrap.LogBootstrap;
 import io.garboard.core.member.bootstrap.WalBinding;
 import io.garboard.core.node.NodeLog;
 import io.garboard.core.peer.wire.StagedRestore;
+import io.garboard.core.peer.wire.StoredBackups;
 import io.garboard.core.storage.Tables;
 import io.garboard.core.wal.WalEnvironment;
 import io.garboard.core.wal.WalIdentity;
@@ -66,6 +67,11 @@ final class ManagedStore {
 
     Backups of(ManagedMachine machine) {
         return new Backups() {
+            @Override
+            public StoredBackups furthest(long clusterId) {
+                return StoredBackups.newBuilder().setListed(true).build();
+            }
+
             @Override
             public Listing list(ClusterGoal.Restore setting) {
                 if (failing) {

@@ -9,22 +9,24 @@ import io.garboard.console.health.ProblemCode;
 import io.garboard.console.wire.Finding;
 import io.garboard.lifecycle.selfmanaged.Waiting;
 import java.io.IOException;
-import java.net.URI;
 import java.nio.file.Path;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
+import java.util.SplittableRandom;
 
-/** What people and hardware do to a healthy cluster of three. */
+/** What people and hardware do to a healthy cluster. */
 @SuppressWarnings("ImmutableEnumChecker") // Set.of is immutable
 enum Mistake {
 
     /** With a list that names only the machine itself, as a script that forgot the others writes it. */
-    RESTORE_WITH_SHORT_LISTS(SELF_MANAGED, KUBEADM) {
+    RESTORE_WITH_SHORT_LISTS(2, 3, SELF_MANAGED, KUBEADM) {
         @Override
         void make(OperatorSimulation world) {
             String setting = goBack(world);
             for (Setup setup : world.setups) {
-                setup.set("continue-from", null);
+
                 setup.set("initial-cluster", Setup.list(List.of(setup)));
                 setup.set("restore", setting);
             }
@@ -35,7 +37,7 @@ enum Mistake {
         }
     },
 
-    RESTORE_ON_SOME_NODES(SELF_MANAGED, KUBEADM) {
+    RESTORE_ON_SOME_NODES(1, 3, SELF_MANAGED, KUBEADM) {
         @Override
         void make(OperatorSimulation world) {
             String setting = goBack(world);
@@ -44,7 +46,7 @@ enum Mistake {
     },
 
     /** The quorum is there, so the setting must not act. */
-    NEEDLESS_CONTINUE_FROM(SELF_MANAGED, KUBEADM) {
+    NEEDLESS_CONTINUE_FROM(1, 3, SELF_MANAGED, KUBEADM) {
         @Override
         void make(OperatorSimulation world) {
             String id = newId(world);
@@ -61,7 +63,7 @@ enum Mistake {
     },
 
     /** Also finds out whether a setting that an earlier round has left behind acts again. */
-    ALL_RESTART(PLAIN, SELF_MANAGED, KUBEADM) {
+    ALL_RESTART(1, 3, PLAIN, SELF_MANAGED, KUBEADM) {
         @Override
         void make(OperatorSimulation world) {
             world.machines.forEach(machine -> world.died(machine, true, "loses power"));
@@ -69,11 +71,11 @@ enum Mistake {
     },
 
     /** The list is from before the last member was added, or names only this one. */
-    STALE_LIST_AND_LOST_DISK(SELF_MANAGED, KUBEADM) {
+    STALE_LIST_AND_LOST_DISK(3, 3, SELF_MANAGED, KUBEADM) {
         @Override
         void make(OperatorSimulation world) {
             Setup lost = world.any();
-            lost.set("continue-from", null);
+
             lost.setList(Setup.list(
                     world.random.nextBoolean()
                             ? List.of(lost)
@@ -82,22 +84,23 @@ enum Mistake {
         }
     },
 
-    ONE_DISK_LOST(PLAIN, SELF_MANAGED, KUBEADM) {
+    ONE_DISK_LOST(2, 3, PLAIN, SELF_MANAGED, KUBEADM) {
         @Override
         void make(OperatorSimulation world) {
             world.admin.empty(world.any());
         }
     },
 
-    TWO_DISKS_LOST(PLAIN, SELF_MANAGED, KUBEADM) {
+    TWO_DISKS_LOST(3, 3, PLAIN, SELF_MANAGED, KUBEADM) {
         @Override
         void make(OperatorSimulation world) {
-            owesOnlyBackups(world);
-            world.except(world.any()).forEach(world.admin::empty);
+            Setup survivor = world.any();
+            owesUpTo(world, revision(survivor));
+            world.except(survivor).forEach(world.admin::empty);
         }
     },
 
-    ALL_DISKS_LOST(SELF_MANAGED, KUBEADM) {
+    ALL_DISKS_LOST(1, 3, SELF_MANAGED, KUBEADM) {
         @Override
         void make(OperatorSimulation world) {
             owesOnlyBackups(world);
@@ -106,40 +109,38 @@ enum Mistake {
     },
 
     /** They look lost, and are not. */
-    NODES_OFF_OR_CUT_OFF(PLAIN, SELF_MANAGED, KUBEADM) {
+    NODES_OFF_OR_CUT_OFF(1, 3, PLAIN, SELF_MANAGED, KUBEADM) {
         @Override
         void make(OperatorSimulation world) {
             for (Setup setup : some(world)) {
                 if (world.random.nextBoolean()) {
                     world.admin.switchOff(setup);
                 } else {
-                    world.except(setup)
-                            .forEach(other -> world.cuts.add(ManagedWorld.link(setup.machine, other.machine)));
+                    cutOff(world, setup);
                 }
             }
         }
     },
 
-    WRONG_CA(PLAIN, SELF_MANAGED, KUBEADM) {
+    WRONG_CA(2, 3, PLAIN, SELF_MANAGED, KUBEADM) {
         @Override
         void make(OperatorSimulation world) {
             Setup setup = world.any();
             setup.machine.hasWrongCa = true;
-            world.admin.restart(setup);
+            if (world.random.nextBoolean()) {
+                world.admin.restart(setup);
+            } else {
+                world.admin.empty(setup);
+            }
         }
     },
 
-    SNAPSHOT_RESTORED_ON_ONE_NODE(PLAIN, SELF_MANAGED, KUBEADM) {
+    SNAPSHOT_RESTORED_ON_ONE_NODE(3, 3, PLAIN, SELF_MANAGED, KUBEADM) {
         @Override
         void make(OperatorSimulation world) throws IOException {
             Setup setup = world.any();
             world.histories.splitByHand(1);
-            List<String> flags = world.random.nextBoolean()
-                    ? List.of()
-                    : List.of(
-                            "--name=" + setup.machine.name,
-                            "--initial-advertise-peer-urls=" + setup.machine.urls.get(0),
-                            "--initial-cluster=" + Setup.list(world.setups));
+            List<String> flags = world.random.nextBoolean() ? List.of() : restoreFlags(setup, Setup.list(world.setups));
             world.admin.restoreSnapshot(setup, world.admin.saveSnapshot(setup), flags);
             world.runFor(REPORTED_WITHIN);
             // A restore setting that was left behind makes it rejoin.
@@ -150,7 +151,7 @@ enum Mistake {
     },
 
     /** As Kubernetes' manual has it, without naming the members. */
-    SNAPSHOT_RESTORED_ON_EACH_NODE(PLAIN, SELF_MANAGED, KUBEADM) {
+    SNAPSHOT_RESTORED_ON_EACH_NODE(1, 3, PLAIN, SELF_MANAGED, KUBEADM) {
         @Override
         void make(OperatorSimulation world) throws IOException {
             world.owed.addAll(world.histories.keys(world.kept));
@@ -167,13 +168,12 @@ enum Mistake {
             List<Setup> serving = world.setups.stream().filter(Setup::serves).toList();
             world.kept = null;
             require(
-                    serving.size() <= 1
-                            || StatusOperator.splitAmong(world.setups).isPresent(),
+                    serving.size() <= 1 || new Terminal(world).reportsSplit(),
                     "status with every endpoint does not report the split");
         }
     },
 
-    REMOVED_NODE_RETURNS(PLAIN, SELF_MANAGED, KUBEADM) {
+    REMOVED_NODE_RETURNS(3, 3, PLAIN, SELF_MANAGED, KUBEADM) {
         @Override
         void make(OperatorSimulation world) {
             Setup removed = world.any();
@@ -187,7 +187,7 @@ enum Mistake {
     },
 
     /** The cluster is given up, and the first node starts over. Then nodes of the old one are switched on. */
-    OLD_NODES_RETURN(PLAIN, KUBEADM) {
+    OLD_NODES_RETURN(3, 3, PLAIN, KUBEADM) {
         @Override
         void make(OperatorSimulation world) {
             Setup first = world.setups.get(0);
@@ -195,9 +195,11 @@ enum Mistake {
             world.admin.empty(first);
             BucketInMemory bucket = first.bucket == null ? null : new BucketInMemory();
             first.bucket = bucket;
-            List.of("initial-cluster", "restore", "continue-from").forEach(key -> first.set(key, null));
+            world.bucket = bucket;
+
             first.setList(Setup.list(List.of(first)));
             first.existing = false;
+            first.forcesNewCluster = false;
             world.histories.splitByHand(1);
             world.admin.switchOn(first);
             world.runFor(30 * SECOND);
@@ -211,21 +213,17 @@ enum Mistake {
             if (world.random.nextBoolean()) {
                 world.admin.switchOn(world.setups.get(2));
             }
-            world.except(first).forEach(setup -> setup.bucket = setup.machine.off ? bucket : setup.bucket);
         }
     },
 
     /** By the runbook: new flags on the machines that move, and the new list on all if no quorum stays. */
-    NEW_ADDRESSES(PLAIN, SELF_MANAGED, KUBEADM) {
+    NEW_ADDRESSES(1, 3, PLAIN, SELF_MANAGED, KUBEADM) {
         @Override
         void make(OperatorSimulation world) {
-            List<Setup> moving = world.random.nextBoolean() ? world.setups : List.of(world.any());
+            List<Setup> moving =
+                    world.setups.size() < 3 || world.random.nextBoolean() ? world.setups : List.of(world.any());
             moving.forEach(world.admin::switchOff);
-            for (Setup setup : moving) {
-                String host = URI.create(setup.machine.urls.get(0)).getHost();
-                setup.machine.urls = List.of("https://192.0.2."
-                        + (Integer.parseInt(host.substring(host.lastIndexOf('.') + 1)) + 10) + ":2380");
-            }
+            moving.forEach(setup -> setup.machine.urls = world.newUrls());
             for (Setup setup : world.kind == SELF_MANAGED ? world.setups : moving) {
                 setup.setList(Setup.list(world.setups));
                 if (setup.get("initial-cluster") != null) {
@@ -233,20 +231,406 @@ enum Mistake {
                 }
             }
             moving.forEach(world.admin::switchOn);
-            moving.forEach(setup -> world.admin.update(setup, world.any()));
+        }
+    },
+
+    ONE_MACHINE_GONE(2, 3, PLAIN, SELF_MANAGED, KUBEADM) {
+        @Override
+        void make(OperatorSimulation world) {
+            world.lose(world.any());
+        }
+    },
+
+    TWO_MACHINES_GONE(3, 3, PLAIN, SELF_MANAGED, KUBEADM) {
+        @Override
+        void make(OperatorSimulation world) {
+            Setup survivor = world.any();
+            owesUpTo(world, revision(survivor));
+            world.except(survivor).forEach(world::lose);
+        }
+    },
+
+    /** It was off for a while, so the backups have more than it has. */
+    ONLY_A_STALE_MEMBER_SURVIVES(3, 3, SELF_MANAGED, KUBEADM) {
+        @Override
+        void make(OperatorSimulation world) {
+            Setup survivor = world.any();
+            world.admin.switchOff(survivor);
+            world.runFor(30 * SECOND);
+            owesOnlyBackups(world);
+            for (Setup setup : world.except(survivor)) {
+                if (world.random.nextBoolean()) {
+                    world.lose(setup);
+                } else {
+                    world.admin.empty(setup);
+                }
+            }
+            world.admin.switchOn(survivor);
+        }
+    },
+
+    /** It may still have the flag of an earlier forced start. */
+    ONLY_THE_OLDEST_MACHINE_IS_LEFT(2, 3, PLAIN) {
+        @Override
+        void make(OperatorSimulation world) {
+            Setup oldest = world.setups.get(0);
+            owesUpTo(world, revision(oldest));
+            world.except(oldest).forEach(world::lose);
+        }
+    },
+
+    /** The leader still has the snapshot file that it sent to the last new member. */
+    MEMBER_JOINS_RIGHT_AFTER_A_MOVE(1, 1, PLAIN) {
+        @Override
+        void make(OperatorSimulation world) throws IOException {
+            Setup first = world.any();
+            owesUpTo(world, revision(first));
+            world.admin.restoreSnapshot(
+                    first, world.admin.saveSnapshot(first), restoreFlags(first, Setup.list(world.setups)));
+            world.admin.resize(2);
+            long before = first.life().member.membership().status().appliedIndex();
+            List<String> urls = world.newUrls();
+            world.admin.update(world.admin.idOf(first, first), urls.get(0), first);
+            world.runFor(SECOND / 2);
+            first.machine.urls = urls;
+            world.admin.resize(3);
+            require(
+                    world.setups.get(2).machine.snapshotIndex > before,
+                    "the new member's snapshot has the old address");
+        }
+    },
+
+    ALL_DISKS_AND_A_MACHINE_LOST(2, 3, SELF_MANAGED, KUBEADM) {
+        @Override
+        void make(OperatorSimulation world) throws IOException {
+            ALL_DISKS_LOST.make(world);
+            world.lose(world.any());
+        }
+    },
+
+    ALL_DISKS_LOST_AND_RESTORE_SET(1, 3, SELF_MANAGED, KUBEADM) {
+        @Override
+        void make(OperatorSimulation world) throws IOException {
+            ALL_DISKS_LOST.make(world);
+            String setting = goBack(world);
+            world.setups.forEach(setup -> setup.set("restore", setting));
+        }
+    },
+
+    ALL_DISKS_LOST_AND_STORE_DOWN(1, 3, SELF_MANAGED, KUBEADM) {
+        @Override
+        void make(OperatorSimulation world) throws IOException {
+            ALL_DISKS_LOST.make(world);
+            world.bucket.down = true;
+        }
+    },
+
+    /** The member that restores has an empty mount point as its store. */
+    ALL_DISKS_LOST_AND_STORES_DIFFER(2, 3, SELF_MANAGED) {
+        @Override
+        void make(OperatorSimulation world) throws IOException {
+            ALL_DISKS_LOST.make(world);
+            Collections.min(world.setups, Comparator.comparing(setup -> setup.machine.name)).bucket =
+                    new BucketInMemory();
+        }
+    },
+
+    ALL_WALS_LOST(1, 3, SELF_MANAGED, KUBEADM) {
+        @Override
+        void make(OperatorSimulation world) throws IOException {
+            owesOnlyBackups(world);
+            ALL_RESTART.make(world);
+            world.machines.forEach(ManagedMachine::loseWal);
+        }
+    },
+
+    RESTORE_WITH_A_MACHINE_GONE(2, 3, SELF_MANAGED, KUBEADM) {
+        @Override
+        void make(OperatorSimulation world) {
+            String setting = goBack(world);
+            world.lose(world.any());
+            world.setups.forEach(setup -> setup.set("restore", setting));
+        }
+    },
+
+    IMPOSSIBLE_RESTORE(1, 1, SELF_MANAGED, KUBEADM) {
+        @Override
+        void make(OperatorSimulation world) {
+            world.any().set("restore", "{id: " + newId(world) + ", to-revision: 999999999999}");
+        }
+    },
+
+    CONTINUE_FROM_AN_EMPTY_MEMBER(2, 2, SELF_MANAGED, KUBEADM) {
+        @Override
+        void make(OperatorSimulation world) {
+            Setup lost = world.any();
+            world.admin.empty(lost);
+            String setting = "{id: " + newId(world) + ", member: " + lost.machine.name + "}";
+            world.setups.forEach(setup -> setup.set("continue-from", setting));
+        }
+    },
+
+    TWO_VOLUMES_NOT_MOUNTED(3, 3, SELF_MANAGED, KUBEADM) {
+        @Override
+        void make(OperatorSimulation world) {
+            for (Setup setup : world.except(world.any())) {
+                setup.unmounted = DiskImage.of(setup);
+                world.admin.empty(setup);
+            }
+        }
+    },
+
+    VOLUME_RETURNS_AFTER_A_RESTORE(1, 1, SELF_MANAGED) {
+        @Override
+        void make(OperatorSimulation world) throws IOException {
+            DiskImage image = DiskImage.of(world.any());
+            ALL_DISKS_LOST.make(world);
+            awaitRestored(world);
+            owesOnlyBackups(world);
+            world.admin.putBack(world.any(), image);
+        }
+    },
+
+    OLD_DISK_STARTS_BEFORE_THE_RESTORED_CLUSTER(3, 3, SELF_MANAGED) {
+        @Override
+        void make(OperatorSimulation world) {
+            Setup old = world.any();
+            DiskImage image = DiskImage.of(old);
+            String setting = goBack(world);
+            world.setups.forEach(setup -> setup.set("restore", setting));
+            awaitRestored(world);
+            world.except(old).forEach(world.admin::switchOff);
+            world.admin.putBack(old, image);
+        }
+    },
+
+    ONLY_DISK_ROLLED_BACK(1, 1, PLAIN, SELF_MANAGED, KUBEADM) {
+        @Override
+        void make(OperatorSimulation world) {
+            rollBack(world);
+        }
+    },
+
+    ONLY_DISK_ROLLED_BACK_THEN_LOST(1, 1, SELF_MANAGED, KUBEADM) {
+        @Override
+        void make(OperatorSimulation world) {
+            rollBack(world);
+            world.runFor(15 * SECOND);
+            world.admin.empty(world.any());
+        }
+    },
+
+    ONE_DISK_ROLLED_BACK(2, 3, PLAIN, SELF_MANAGED, KUBEADM) {
+        @Override
+        void make(OperatorSimulation world) {
+            Setup setup = world.any();
+            DiskImage image = DiskImage.of(setup);
+            world.runFor(20 * SECOND);
+            world.admin.putBack(setup, image);
+        }
+    },
+
+    /** The copy that kubeadm makes before an upgrade, whose backend is ahead of its WAL. */
+    LIVE_COPY_PUT_BACK(1, 1, PLAIN, SELF_MANAGED, KUBEADM) {
+        @Override
+        void make(OperatorSimulation world) {
+            Setup only = world.any();
+            DiskImage early = DiskImage.of(only);
+            world.runFor(20 * SECOND);
+            long revision = revision(only);
+            world.runFor(10 * SECOND);
+            owesUpTo(world, revision);
+            world.histories.rolledBack(world.kept, revision);
+            world.admin.putBack(only, early.withBackendOf(DiskImage.of(only)));
+        }
+    },
+
+    /** The clone gets a name and an address of its own. */
+    MACHINE_CLONED(2, 3, PLAIN, SELF_MANAGED, KUBEADM) {
+        @Override
+        void make(OperatorSimulation world) {
+            Setup original = world.any();
+            Setup clone = world.newMachine();
+            clone.machine.clonedFrom = original.machine;
+            DiskImage.of(original).putOn(clone);
+            clone.setList(Setup.list(world.random.nextBoolean() ? world.setups : List.of(clone)));
+            world.admin.switchOn(clone);
+        }
+    },
+
+    /** The restore names every member, and only one machine comes back. */
+    SNAPSHOT_RESTORED_FOR_MISSING_MACHINES(2, 3, PLAIN, SELF_MANAGED, KUBEADM) {
+        @Override
+        void make(OperatorSimulation world) throws IOException {
+            Setup back = world.any();
+            String all = Setup.list(world.setups);
+            world.except(back).forEach(world::lose);
+            owesUpTo(world, revision(back));
+            world.admin.restoreSnapshot(back, world.admin.saveSnapshot(back), restoreFlags(back, all));
+        }
+    },
+
+    /** Two of three machines come back, and the second restores a later snapshot than the first. */
+    DIFFERENT_SNAPSHOTS_RESTORED(3, 3, SELF_MANAGED, KUBEADM) {
+        @Override
+        void make(OperatorSimulation world) throws IOException {
+            List<Setup> all = List.copyOf(world.setups);
+            Path older = world.admin.saveSnapshot(all.get(0));
+            world.runFor(20 * SECOND);
+            world.admin.switchOff(all.get(0));
+            world.lose(all.get(2));
+            owesUpTo(world, revision(all.get(1)));
+            world.admin.restoreSnapshot(
+                    all.get(1), world.admin.saveSnapshot(all.get(1)), restoreFlags(all.get(1), Setup.list(all)));
+            world.admin.restoreSnapshot(all.get(0), older, restoreFlags(all.get(0), Setup.list(all)));
+            world.runFor(REPORTED_WITHIN);
+            world.kept = world.histories.of(all.get(1).life());
+            require(
+                    world.setups.stream()
+                            .allMatch(setup ->
+                                    setup.life().waiting().text().contains("member: " + all.get(1).machine.name + "}")),
+                    "the member with the higher revision is not the one that is advised");
+        }
+    },
+
+    ADDED_MEMBER_NEVER_STARTS(1, 2, PLAIN, KUBEADM) {
+        @Override
+        void make(OperatorSimulation world) {
+            Setup at = world.any();
+            Setup added = world.newMachine();
+            var unused = world.admin.add(added, at, world.random.nextBoolean());
+            world.lose(added);
+        }
+    },
+
+    LEARNER_NOT_PROMOTED(1, 2, PLAIN, KUBEADM) {
+        @Override
+        void make(OperatorSimulation world) {
+            Setup at = world.any();
+            Setup added = world.newMachine();
+            var unused = world.admin.add(added, at, true);
+            world.admin.switchOn(added);
+        }
+    },
+
+    LEARNER_LOSES_ITS_DISK(1, 2, PLAIN, KUBEADM) {
+        @Override
+        void make(OperatorSimulation world) throws IOException {
+            LEARNER_NOT_PROMOTED.make(world);
+            world.runFor(20 * SECOND);
+            world.admin.empty(world.setups.get(world.setups.size() - 1));
+        }
+    },
+
+    /** The cluster grows right after a forced start, and then restarts. */
+    FORCE_FLAG_LEFT_BEHIND(1, 1, PLAIN) {
+        @Override
+        void make(OperatorSimulation world) {
+            Setup forced = world.any();
+            forced.forcesNewCluster = true;
+            world.admin.restart(forced);
+            world.admin.resize(3);
+            world.runFor(5 * SECOND);
+            world.setups.forEach(world.admin::switchOff);
+            world.admin.switchOn(forced);
+        }
+    },
+
+    MEMBER_TAKEN_OFF_THE_LIST(2, 3, SELF_MANAGED) {
+        @Override
+        void make(OperatorSimulation world) {
+            String list = Setup.list(world.except(world.any()));
+            world.setups.forEach(setup -> setup.setList(list));
+            world.runFor(REPORTED_WITHIN);
+        }
+    },
+
+    /** One machine is back on flags without --self-managed, and the other starts over without it. */
+    UNLISTED_PLAIN_MEMBER_CALLS(2, 2, SELF_MANAGED) {
+        @Override
+        void make(OperatorSimulation world) {
+            owesOnlyBackups(world);
+            Setup plain = world.setups.get(0);
+            Setup emptied = world.setups.get(1);
+            plain.kind = PLAIN;
+            world.admin.switchOff(emptied);
+            world.admin.restart(plain);
+            world.runFor(5 * SECOND);
+            emptied.setList(Setup.list(List.of(emptied)));
+            world.admin.empty(emptied);
+            world.admin.switchOn(emptied);
+        }
+    },
+
+    STAGING_CLUSTER_USES_THE_STORE(1, 1, SELF_MANAGED) {
+        @Override
+        void make(OperatorSimulation world) {
+            Setup staging = world.newMachine();
+            staging.setList(Setup.list(List.of(staging)));
+            world.admin.switchOn(staging);
+        }
+    },
+
+    /** It is cut off, sees no backups, and has flags that name only itself. */
+    EMPTIED_NODE_BOOTSTRAPS_ALONE(3, 3, PLAIN, SELF_MANAGED, KUBEADM) {
+        @Override
+        void make(OperatorSimulation world) {
+            Setup alone = world.any();
+            cutOff(world, alone);
+            world.histories.splitByHand(1);
+            world.crashesInSteps = false;
+            alone.bucket = null;
+            alone.existing = false;
+            alone.forcesNewCluster = false;
+            alone.setList(Setup.list(List.of(alone)));
+            world.admin.empty(alone);
+            world.runFor(REPORTED_WITHIN);
+            alone.bucket = world.bucket;
+            world.cuts.clear();
+            world.runFor(5 * SECOND);
+        }
+    },
+
+    /** The same, and then the real cluster is switched off. */
+    EMPTIED_NODE_OUTLIVES_THE_OTHERS(3, 3, KUBEADM) {
+        @Override
+        void make(OperatorSimulation world) throws IOException {
+            EMPTIED_NODE_BOOTSTRAPS_ALONE.make(world);
+            world.setups.stream().filter(setup -> world.kept.equals(setup.held)).forEach(world.admin::switchOff);
+        }
+    },
+
+    /** The import is undone on one machine, where etcd may have run on. */
+    ETCDS_FILES_RETURN(3, 3, PLAIN, SELF_MANAGED, KUBEADM) {
+        @Override
+        void make(OperatorSimulation world) throws IOException {
+            Setup setup = world.any();
+            boolean ranOn = world.random.nextBoolean();
+            setup.unmounted = ranOn ? null : DiskImage.of(setup);
+            world.admin.empty(setup);
+            EtcdFiles.write(setup.machine, world.setups, 1, ranOn ? 9 : 1);
         }
     };
 
     private static final long SECOND = ManagedWorld.SECOND;
     private static final long REPORTED_WITHIN = 30 * SECOND;
 
+    private final int sizeMin;
+    private final int sizeMax;
     private final Set<Setup.Kind> kinds;
 
-    Mistake(Setup.Kind... kinds) {
+    Mistake(int sizeMin, int sizeMax, Setup.Kind... kinds) {
+        this.sizeMin = sizeMin;
+        this.sizeMax = sizeMax;
         this.kinds = Set.of(kinds);
     }
 
     abstract void make(OperatorSimulation world) throws IOException;
+
+    /** Draws a number of machines that it can happen to. */
+    int size(SplittableRandom random) {
+        return random.nextInt(sizeMin, sizeMax + 1);
+    }
 
     boolean isPossible(Setup.Kind kind) {
         return kinds.contains(kind);
@@ -261,10 +645,49 @@ enum Mistake {
         return "{id: " + newId(world) + "}";
     }
 
+    private static long revision(Setup setup) {
+        return setup.life().member.header().getRevision();
+    }
+
+    /** A single member comes up on its disk of a minute ago. */
+    private static void rollBack(OperatorSimulation world) {
+        Setup only = world.any();
+        DiskImage image = DiskImage.of(only);
+        long revision = revision(only);
+        world.runFor(60 * SECOND);
+        owesUpTo(world, revision);
+        world.histories.rolledBack(world.kept, revision);
+        world.admin.putBack(only, image);
+    }
+
+    private static void cutOff(OperatorSimulation world, Setup setup) {
+        world.except(setup).forEach(other -> world.cuts.add(ManagedWorld.link(setup.machine, other.machine)));
+    }
+
+    private static void awaitRestored(OperatorSimulation world) {
+        world.await("the backup is restored", () -> world.setups.stream()
+                .allMatch(setup ->
+                        setup.serves() && !world.histories.of(setup.life()).equals(world.kept)));
+        world.runFor(20 * SECOND);
+        world.kept = world.histories.of(world.setups.get(0).life());
+    }
+
     private static void owesOnlyBackups(OperatorSimulation world) {
+        owesUpTo(world, 0);
+    }
+
+    /** Only the writes up to this revision, and those in the backups, are left anywhere. */
+    private static void owesUpTo(OperatorSimulation world, long revision) {
         world.owed.removeAll(world.histories.keys(world.kept));
-        world.owed.addAll(world.histories.backedUpKeys(world.kept));
+        world.owed.addAll(world.histories.survivingKeys(world.kept, revision));
         world.owesLaterWrites = false;
+    }
+
+    private static List<String> restoreFlags(Setup setup, String list) {
+        return List.of(
+                "--name=" + setup.machine.name,
+                "--initial-advertise-peer-urls=" + setup.machine.urls.get(0),
+                "--initial-cluster=" + list);
     }
 
     /** One, two or all. */

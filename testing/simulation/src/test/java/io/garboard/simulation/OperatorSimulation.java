@@ -4,6 +4,7 @@ import static io.garboard.core.service.RequestContext.INTERNAL;
 import static io.garboard.simulation.Violation.require;
 
 import com.google.protobuf.ByteString;
+import io.garboard.backup.Catalog;
 import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.datadir.Name;
 import io.garboard.core.member.state.ClusterSettings;
@@ -24,39 +25,29 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * One run of three members with real flags, in which a person makes a {@link Mistake}, and then does what {@code garboard status} says.
+ * One run of one to three machines with real flags, in which a person makes a {@link Mistake}, and then does what {@code garboard status} says.
  * That must end in one healthy cluster within a few steps, with every write that a healthy quorum had.
  */
 final class OperatorSimulation extends ManagedWorld {
 
-    static final List<String> EXPECTED = Stream.of(
-                    Stream.of(Mistake.values()).map(Mistake::name),
-                    Stream.of(
-                                    Action.ADD_MEMBER,
-                                    Action.CHANGE_IMAGES,
-                                    Action.DECIDE,
-                                    Action.DELETE_LIST,
-                                    Action.KEEP_OWN,
-                                    Action.LIST_ALL,
-                                    Action.SAME_SETTING)
-                            .map(action -> "followed: " + action),
-                    Stream.of("imports", "continuations", "crashes in startup"))
-            .flatMap(names -> names)
-            .toList();
+    /** From so many seeds on, even the rarest advice must have been followed. */
+    private static final int SEEDS_FOR_ALL_ADVICE = 2_000;
 
-    private static final int ROUNDS = 2;
-    private static final int STEPS_MAX = 6;
+    private static final int STEPS_MAX = 8;
 
     /** Longer than a replacement's backoff and a warning's grace period. */
     private static final long HEALTHY_WITHIN = 600 * SECOND;
 
     final Setup.Kind kind;
+    /** The machines that exist, and are meant to be members. */
     final List<Setup> setups = new ArrayList<>();
+
     final Histories histories = new Histories(this);
     final Admin admin = new Admin(this);
 
@@ -74,7 +65,19 @@ final class OperatorSimulation extends ManagedWorld {
     /** Whether the machines begin with etcd's data. */
     boolean imports;
 
+    /** Whether the operator puts off removing {@code --force-new-cluster} while nothing is urgent. */
+    boolean forgetsFlag;
+
+    /** The cluster's backup store; null without one. */
+    BucketInMemory bucket;
+
+    /** Machines that were stopped, and whose names and addresses the next new ones take. */
+    private final List<ManagedMachine> spares = new ArrayList<>();
+
+    private final Mistake opening;
     private final Path root;
+    private int numbers;
+    private int addresses;
     private int directories;
     private int writes;
     private String story;
@@ -86,49 +89,118 @@ final class OperatorSimulation extends ManagedWorld {
     /** @param kind null to draw one */
     OperatorSimulation(long seed, PrintStream out, Setup.Kind kind) {
         super(seed, out);
-        Setup.Kind drawn = List.of(Setup.Kind.PLAIN, Setup.Kind.SELF_MANAGED, Setup.Kind.KUBEADM, Setup.Kind.KUBEADM)
-                .get(random.nextInt(4));
-        this.kind = kind == null ? drawn : kind;
-        this.imports = random.nextInt(3) == 0;
+        // Consecutive seeds begin with each mistake in turn, on each kind of member that it applies to.
+        List<Mistake> all = List.of(Mistake.values());
+        this.opening = all.get(Math.floorMod(seed, all.size()));
+        List<Setup.Kind> kinds =
+                Stream.of(Setup.Kind.values()).filter(opening::isPossible).toList();
+        this.kind = kind == null ? kinds.get(Math.floorMod(seed / all.size(), kinds.size())) : kind;
+        this.imports = random.nextInt(6) == 0;
+        this.forgetsFlag = random.nextBoolean();
         try {
             root = Files.createTempDirectory("simulation-");
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        for (int number = 0; number < 3; number++) {
-            // Reserved for documentation. Nothing connects to them.
+    }
+
+    /** What so many seeds must have gone through. */
+    static List<String> expected(int seeds) {
+        Stream<Enum<?>> advice = Stream.concat(
+                Stream.of(PrintedStep.values()),
+                seeds >= SEEDS_FOR_ALL_ADVICE
+                        ? Stream.of(Action.values())
+                        : Stream.of(
+                                Action.ADD_MEMBER,
+                                Action.CHANGE_IMAGES,
+                                Action.DECIDE,
+                                Action.DELETE_LIST,
+                                Action.KEEP_OWN,
+                                Action.LIST_ALL,
+                                Action.SAME_SETTING));
+        return Stream.of(
+                        Stream.of(Mistake.values()).map(Mistake::name),
+                        advice.map(step -> "followed: " + step),
+                        Stream.of("imports", "continuations", "crashes in startup"))
+                .flatMap(names -> names)
+                .toList();
+    }
+
+    /** It is switched off, and empty. */
+    Setup newMachine() {
+        ManagedMachine spare = spares.isEmpty() ? null : spares.remove(0);
+        try {
             ManagedMachine machine = new ManagedMachine(
-                    number, random.split(), "192.0.2." + (number + 1), root.resolve("m" + (number + 1)), null);
+                    spare == null ? numbers++ : spare.number,
+                    random.split(),
+                    "",
+                    newDirectory().resolve("data"),
+                    null);
+            machine.urls = spare == null ? newUrls() : spare.urls;
+            // A restore's temporary files are real.
+            Files.createDirectories(machine.dir.path(Name.RESTORE));
+            Files.createDirectories(machine.dir.path(Name.UNFINISHED).resolve("work"));
+            Setup setup = new Setup(machine, kind);
+            setup.bucket = bucket;
             machines.add(machine);
-            setups.add(new Setup(machine, this.kind));
+            setups.add(setup);
+            return setup;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** The range is reserved for documentation, and nothing connects to it. */
+    List<String> newUrls() {
+        return List.of("https://192.0.2." + ++addresses + ":2380");
+    }
+
+    /** The machine is gone for good, with its disk. */
+    void lose(Setup setup) {
+        admin.switchOff(setup);
+        setups.remove(setup);
+        machines.remove(setup.machine);
+    }
+
+    /** Stops a machine, which may be installed anew later. */
+    void retire(Setup setup) {
+        lose(setup);
+        spares.add(setup.machine);
+    }
+
+    void await(String what, BooleanSupplier condition) {
+        long deadline = schedule.nowNanos() + HEALTHY_WITHIN;
+        while (!condition.getAsBoolean()) {
+            require(schedule.nowNanos() < deadline, "it never happens that " + what);
+            runFor(SECOND);
         }
     }
 
     @Override
     void run() {
-        run(null, ROUNDS);
+        List<Mistake> later = Stream.of(Mistake.values())
+                .filter(each -> each.isPossible(kind) && each != Mistake.ETCDS_FILES_RETURN)
+                .toList();
+        run(opening, later.get(random.nextInt(later.size())));
     }
 
-    /** @param only null for any */
-    void run(Mistake only, int rounds) {
+    /** Before each mistake and after the last, the cluster grows or shrinks. */
+    void run(Mistake... mistakes) {
         try {
-            install();
-            for (int round = 0; round < rounds; round++) {
-                runFor(10 * SECOND);
-                admin.retireOldBackups();
-                kept = histories.of(setups.get(0).life());
-                owed.addAll(histories.keys(kept));
-                owesLaterWrites = true;
-                crashesInSteps = random.nextBoolean();
-                List<Mistake> possible = Stream.of(Mistake.values())
-                        .filter(each -> each.isPossible(kind))
-                        .toList();
-                Mistake mistake = only != null ? only : possible.get(random.nextInt(possible.size()));
-                trace.add(0, "MISTAKE", mistake.name());
-                count(mistake.name());
-                story += ", " + mistake;
-                mistake.make(this);
+            imports |= mistakes[0] == Mistake.ETCDS_FILES_RETURN;
+            install(mistakes[0].size(random));
+            for (int round = 0; round < mistakes.length; round++) {
+                make(mistakes[round]);
                 recover();
+                finishRollout();
+                int size = round + 1 < mistakes.length ? mistakes[round + 1].size(random) : 1 + random.nextInt(3);
+                if (size != setups.size()) {
+                    story += ", resized to " + size;
+                    trace.add(0, "RESIZE", "to " + size);
+                    keepAllWrites();
+                    admin.resize(size);
+                    recover();
+                }
             }
         } catch (IOException | Violation e) {
             throw new Violation(story + ": " + e.getMessage(), e);
@@ -136,6 +208,32 @@ final class OperatorSimulation extends ManagedWorld {
             machines.forEach(machine -> machine.die(false));
             delete();
         }
+    }
+
+    /** A plain member is healthy by itself, but the next mistake may need a self-managed one. */
+    private void finishRollout() {
+        for (Setup setup : setups.stream().filter(each -> each.kind != kind).toList()) {
+            setup.kind = kind;
+            setup.forcesNewCluster = false;
+            admin.restart(setup);
+            recover();
+        }
+    }
+
+    private void keepAllWrites() {
+        kept = histories.of(setups.get(0).life());
+        owed.addAll(histories.keys(kept));
+        owesLaterWrites = true;
+    }
+
+    private void make(Mistake mistake) throws IOException {
+        runFor(10 * SECOND);
+        keepAllWrites();
+        crashesInSteps = random.nextBoolean();
+        trace.add(0, "MISTAKE", mistake.name());
+        count(mistake.name());
+        story += ", " + mistake;
+        mistake.make(this);
     }
 
     private void delete() {
@@ -146,19 +244,17 @@ final class OperatorSimulation extends ManagedWorld {
         }
     }
 
-    private void install() throws IOException {
-        BucketInMemory bucket = kind != Setup.Kind.PLAIN ? new BucketInMemory() : null;
+    private void install(int size) throws IOException {
+        bucket = kind != Setup.Kind.PLAIN ? new BucketInMemory() : null;
 
-        story = kind + (imports ? " from etcd" : "");
+        story = kind + " of " + size + (imports ? " from etcd" : "");
         trace.add(0, "begins", story);
+        IntStream.range(0, size).forEach(number -> newMachine());
+        boolean copiedJoinersFlags = kind == Setup.Kind.SELF_MANAGED && random.nextInt(8) == 0;
         for (Setup setup : setups) {
-            // A restore's temporary files are real.
-            Files.createDirectories(setup.machine.dir.path(Name.RESTORE));
-            Files.createDirectories(setup.machine.dir.path(Name.UNFINISHED).resolve("work"));
-            setup.bucket = bucket;
             setup.setList(
                     Setup.list(kind == Setup.Kind.KUBEADM ? setups.subList(0, setup.machine.number + 1) : setups));
-            setup.existing = kind == Setup.Kind.KUBEADM && setup.machine.number > 0;
+            setup.existing = copiedJoinersFlags || (kind == Setup.Kind.KUBEADM && setup.machine.number > 0);
         }
         write();
         runFor(SECOND);
@@ -166,7 +262,7 @@ final class OperatorSimulation extends ManagedWorld {
             changeImages();
         } else if (kind == Setup.Kind.KUBEADM) {
             admin.switchOn(setups.get(0));
-            setups.subList(1, 3).forEach(setup -> admin.add(setup, setups.get(0)));
+            setups.subList(1, size).forEach(setup -> admin.join(setup, setups.get(0)));
         } else {
             setups.forEach(admin::switchOn);
         }
@@ -175,12 +271,14 @@ final class OperatorSimulation extends ManagedWorld {
 
     /** The members' logs end at different entries, and the person may forget a machine. */
     private void changeImages() throws IOException {
-        int[] logged = random.ints(3, 4, 8).toArray();
+        int[] logged = random.ints(setups.size(), 4, 8).toArray();
         for (Setup setup : setups) {
             EtcdFiles.write(setup.machine, setups, 1 + random.nextInt(4), logged[setup.machine.number]);
         }
         Arrays.sort(logged);
-        IntStream.range(0, logged[1]).mapToObj(EtcdFiles::key).forEach(owed::add);
+        IntStream.range(0, logged[(logged.length - 1) / 2])
+                .mapToObj(EtcdFiles::key)
+                .forEach(owed::add);
         crashesInSteps = true;
         Setup forgotten = random.nextBoolean() ? any() : null;
         setups.stream().filter(setup -> setup != forgotten).forEach(admin::switchOn);
@@ -200,7 +298,7 @@ final class OperatorSimulation extends ManagedWorld {
 
     @Override
     ManagedLife newLife(ManagedMachine machine) {
-        return new FlagsLife(this, setups.get(machine.number));
+        return new FlagsLife(this, setups.get(machines.indexOf(machine)));
     }
 
     @Override
@@ -244,11 +342,12 @@ final class OperatorSimulation extends ManagedWorld {
         StatusOperator operator = new StatusOperator(this);
         long deadline = schedule.nowNanos() + HEALTHY_WITHIN;
         int steps = 0;
-        while (!isHealthy()) {
-            require(schedule.nowNanos() < deadline, "the advice does not end in one healthy cluster: " + describe());
+        while (!isHealthy() || !operator.isContent()) {
             runFor(5 * SECOND);
             steps += operator.look() ? 1 : 0;
-            require(steps <= STEPS_MAX, "the advice takes too many steps: " + describe());
+            if (steps > STEPS_MAX || schedule.nowNanos() > deadline) {
+                throw new Violation("there is no healthy cluster after " + steps + " steps: " + describe());
+            }
         }
         count("steps: " + steps);
         crashesInSteps = false;
@@ -259,7 +358,7 @@ final class OperatorSimulation extends ManagedWorld {
         setups.forEach(this::verify);
     }
 
-    /** By what the members hold, and by what they say. */
+    /** By what the members and the store hold, whatever they say. */
     private boolean isHealthy() {
         if (!setups.stream()
                 .allMatch(setup -> setup.serves() && setup.life().member.hasLeader())) {
@@ -272,27 +371,35 @@ final class OperatorSimulation extends ManagedWorld {
             List<ClusterMember> members = life.member.membership().members();
 
             if (!histories.of(life).equals(id)
-                    || members.size() != 3
+                    || members.size() != setups.size()
                     || !members.stream()
                             .allMatch(member ->
                                     !member.learner() && member.isStarted() && urls.contains(member.peerUrls()))
                     || members.stream()
                             .anyMatch(member -> member.id() != life.machine.identity.memberId()
                                     && life.network.activeSinceNanos(member.id()) == 0)
-                    || !life.problems.findings().isEmpty()
-                    || hasPendingSetting(setup)) {
+                    || hasLeftoverSetting(setup)) {
                 return false;
             }
         }
-        return true;
+        return bucket == null || isBackedUp();
     }
 
-    private static boolean hasPendingSetting(Setup setup) {
-        return setup.life().reconciler != null
-                && setup.config()
-                        .selfManaged()
-                        .first()
-                        .hasPendingSetting(setup.life().status().getDecisionsList());
+    private boolean isBackedUp() {
+        try {
+            return setups.stream().anyMatch(setup -> setup.life().writer.savedRevision() > 0)
+                    && Catalog.read(bucket).heads().size() == 1;
+        } catch (IOException down) {
+            return false;
+        }
+    }
+
+    private boolean hasLeftoverSetting(Setup setup) {
+        return setup.get("restore") != null
+                || setup.get("continue-from") != null
+                || (kind == Setup.Kind.KUBEADM && setup.get("initial-cluster") != null)
+                || (setup.kind == Setup.Kind.SELF_MANAGED && !Setup.list(setups).equals(setup.get("initial-cluster")))
+                || (setup.forcesNewCluster && !forgetsFlag);
     }
 
     private String describe() {
@@ -301,7 +408,8 @@ final class OperatorSimulation extends ManagedWorld {
                         + (setup.life() == null
                                 ? "does not run: " + setup.failure
                                 : setup.life().problems.findings().stream()
-                                                .map(finding -> finding.getCode() + ": " + finding.getText())
+                                                .map(finding -> finding.getCode() + ": " + finding.getText() + " Next: "
+                                                        + finding.getAdvice())
                                                 .toList()
                                         + (setup.life().isRunning
                                                 ? " "

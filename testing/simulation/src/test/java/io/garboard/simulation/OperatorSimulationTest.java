@@ -22,7 +22,7 @@ class OperatorSimulationTest {
         for (int seed = 1; seed <= seeds; seed++) {
             OperatorSimulation simulation = new OperatorSimulation(seed, null, kind);
             try {
-                simulation.run(mistake, 1);
+                simulation.run(mistake);
             } catch (Violation e) {
                 throw new AssertionError("seed " + seed + ": " + e.getMessage() + "\n" + simulation.trace.tail(40), e);
             }
@@ -73,7 +73,7 @@ class OperatorSimulationTest {
     /** The backend lags behind the log, and so still has the peer URL from before the update. */
     @Test
     void aSnapshotHasTheLeadersCurrentAddress() {
-        new OperatorSimulation(3208, null, null).run();
+        check(Mistake.MEMBER_JOINS_RIGHT_AFTER_A_MOVE, Kind.PLAIN, 1);
     }
 
     /** After an import, the flags no longer give the members' ids. */
@@ -81,7 +81,60 @@ class OperatorSimulationTest {
     void twoEmptiedMembersBootstrapNothingBesideTheSurvivor() {
         OperatorSimulation simulation = new OperatorSimulation(1, null, Kind.PLAIN);
         simulation.imports = true;
-        simulation.run(Mistake.TWO_DISKS_LOST, 1);
+        simulation.run(Mistake.TWO_DISKS_LOST);
+        assertThat(simulation.histories.clusters())
+                .as("the imported cluster, and the forced one")
+                .isEqualTo(2);
+    }
+
+    @Test
+    void aForgottenForceFlagSplitsNoCluster() {
+        check(Mistake.FORCE_FLAG_LEFT_BEHIND, Kind.PLAIN, 1);
+    }
+
+    @Test
+    void theListOfARestoreIsRemovedAfterwards() {
+        check(Mistake.ALL_DISKS_LOST, Kind.KUBEADM, 1);
+    }
+
+    @Test
+    void aRestoredMemberContinuesAlone() {
+        check(Mistake.SNAPSHOT_RESTORED_FOR_MISSING_MACHINES, Kind.KUBEADM, 1);
+    }
+
+    @Test
+    void theLaterSnapshotIsAdvised() {
+        check(Mistake.DIFFERENT_SNAPSHOTS_RESTORED, Kind.KUBEADM, 1);
+    }
+
+    @Test
+    void newerBackupsAreAdvisedBeforeAStaleSurvivor() {
+        OperatorSimulation simulation = new OperatorSimulation(1, null, Kind.KUBEADM);
+        simulation.run(Mistake.ONLY_A_STALE_MEMBER_SURVIVES);
+        assertThat(simulation.counts).containsKey("followed: RESTORE_NEWER").doesNotContainKey("continuations");
+    }
+
+    @Test
+    void aRolledBackMemberGetsItsBackupsBack() {
+        check(Mistake.ONLY_DISK_ROLLED_BACK, Kind.KUBEADM, 1);
+    }
+
+    @Test
+    void theMemberOfALostMachineIsRemoved() {
+        check(Mistake.ONE_MACHINE_GONE, Kind.KUBEADM, 3);
+    }
+
+    @Test
+    void aCloneIsNotReportedAsHealthy() {
+        check(Mistake.MACHINE_CLONED, Kind.PLAIN, 1);
+    }
+
+    @Test
+    void aClusterCanBeForcedAgainAfterTheFlagWasForgotten() {
+        OperatorSimulation simulation = new OperatorSimulation(1, null, Kind.PLAIN);
+        simulation.forgetsFlag = true;
+        simulation.run(Mistake.FORCE_FLAG_LEFT_BEHIND, Mistake.ONLY_THE_OLDEST_MACHINE_IS_LEFT);
+        assertThat(simulation.counts).containsEntry("continuations", 2);
     }
 
     @Test

@@ -28,9 +28,9 @@ final class Setup {
     /** The lines of the cluster file, by their key. */
     private final Map<String, String> settings = new TreeMap<>();
 
-    private final Kind kind;
     private final Path file;
 
+    Kind kind;
     String initialCluster;
     boolean existing;
     boolean forcesNewCluster;
@@ -40,6 +40,9 @@ final class Setup {
 
     /** The cluster in which the data on its disk last took a write; null if it has taken none. */
     Histories.Id held;
+
+    /** Its own disk, while it runs on another; otherwise null. */
+    DiskImage unmounted;
 
     /** Why the last process ended by itself; null if it did not. */
     Throwable failure;
@@ -90,7 +93,7 @@ final class Setup {
                 "--name=" + machine.name,
                 "--initial-advertise-peer-urls=" + machine.urls.get(0),
                 "--listen-peer-urls=" + machine.urls.get(0),
-                "--advertise-client-urls=" + machine.urls.get(0).replace(":2380", ":2379"),
+                "--advertise-client-urls=" + clientUrl(),
                 "--initial-cluster-state=" + (existing ? "existing" : "new"),
                 "--force-new-cluster=" + forcesNewCluster,
                 "--peer-cert-file=peer.crt",
@@ -131,5 +134,9 @@ final class Setup {
 
     boolean serves() {
         return machine.life != null && machine.life.serves();
+    }
+
+    String clientUrl() {
+        return machine.urls.get(0).replace(":2380", ":2379");
     }
 }

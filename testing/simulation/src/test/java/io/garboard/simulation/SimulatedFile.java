@@ -118,12 +118,9 @@ final class SimulatedFile {
     }
 
     private static boolean isZero(byte[] bytes) {
-        for (byte b : bytes) {
-            if (b != 0) {
-                return false;
-            }
-        }
-        return true;
+        // Equal to itself shifted by one byte, which the JDK compares much faster than a loop.
+        return bytes.length == 0
+                || (bytes[0] == 0 && Arrays.equals(bytes, 1, bytes.length, bytes, 0, bytes.length - 1));
     }
 
     /** Keeps nothing of what was not forced, or all up to some byte of it, or sectors here and there. */

@@ -115,6 +115,9 @@ final class SimulatedSite implements Engines {
     void restore(Copy copy) {
         engines.clear();
         engines.putAll(copy.engines());
+        // The copy may be another machine's.
+        engines.keySet()
+                .forEach(name -> created = Math.max(created, Integer.parseInt(name.substring(NAME.length())) + 1));
     }
 
     /** Everything is gone. */

@@ -32,7 +32,7 @@ public final class SimulationMain {
         }
         long start = System.nanoTime();
         if (managed != null) {
-            System.exit(run(managed, first, count, traced));
+            System.exit(run(managed, first, count, threads > 1 && !traced, traced));
         }
         Tally tally = new Tally();
         List<String> failures = Seeds.run(first, count, runNanos, traced ? 1 : threads, traced, tally);
@@ -48,11 +48,11 @@ public final class SimulationMain {
         System.exit(failures.isEmpty() && !idle ? 0 : 1);
     }
 
-    private static int run(ManagedSeeds seeds, long first, int count, boolean traced) {
-        List<String> failures = seeds.run(first, count, traced);
+    private static int run(ManagedSeeds seeds, long first, int count, boolean parallel, boolean traced) {
+        List<String> failures = seeds.run(first, count, parallel, traced);
         failures.forEach(System.out::println);
         System.out.printf("%d seeds from %d on, %d failed%n%s%n", count, first, failures.size(), seeds.counts);
-        List<String> missed = count < MANY ? List.of() : seeds.missed();
+        List<String> missed = count < MANY ? List.of() : seeds.missed(count);
         if (!missed.isEmpty()) {
             System.out.println("this never happened, so nothing is said about it: " + missed);
         }

@@ -13,6 +13,9 @@ import java.util.function.LongSupplier;
 
 /** The problems that a running member knows by itself: its leader, its disk, the alarms and refused writes. */
 public final class MemberCheck implements Check {
+    public static final Problem NO_LEADER =
+            ProblemCode.NO_QUORUM.of("There is no leader, so writes and linearizable reads fail");
+
     private static final Duration WINDOW = Duration.ofSeconds(30);
 
     private final String name;
@@ -30,7 +33,7 @@ public final class MemberCheck implements Check {
     @Override
     public void run(Consumer<Problem> found) {
         if (!member.hasLeader()) {
-            found.accept(ProblemCode.NO_QUORUM.of("There is no leader, so writes and linearizable reads fail"));
+            found.accept(NO_LEADER);
         }
         if (member.metrics().value(MemberMetric.APPLY_STALLED) == 1) {
             found.accept(ProblemCode.APPLY_STALLED

@@ -39,11 +39,6 @@ public final class MetricCheck implements Check {
                     "garboard_backup_unreadable_files",
                     0,
                     ProblemCode.BACKUP_UNREADABLE.of("Some backup files need a key that was retired")),
-            gauge(
-                    "garboard_backup_other_histories",
-                    0,
-                    ProblemCode.BACKUP_STORE_SHARED.of(
-                            "The backup store holds another lineage, so no restore is automatic")),
             gauge("garboard_kept_copies", 0, ProblemCode.DATA_SET_ASIDE.of("Data was set aside, and takes disk space")),
             gauge(
                     "etcd_debugging_mvcc_slow_watcher_total",

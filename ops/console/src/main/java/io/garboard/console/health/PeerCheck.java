@@ -83,6 +83,7 @@ public final class PeerCheck implements Check {
                 poll.reports,
                 member.metrics().value(MemberMetric.PROPOSALS_APPLIED),
                 member.metrics().linkErrors(),
+                member.hasLeader(),
                 found);
     }
 
@@ -91,6 +92,7 @@ public final class PeerCheck implements Check {
             Map<Long, MemberReport> reports,
             long appliedIndex,
             Map<Long, LinkError> errors,
+            boolean hasLeader,
             Consumer<Problem> found) {
         long self = list.getHeader().getMemberId();
         Map<Long, String> names = new HashMap<>();
@@ -103,8 +105,11 @@ public final class PeerCheck implements Check {
                 Problem down = code.of(name + " is unreachable at " + String.join(", ", peer.getPeerURLsList()))
                         .about(name);
                 LinkError error = errors.getOrDefault(id, NO_ANSWER);
-                found.accept(
-                        down.withError(error).withNextStep(LinkAdvice.forSilentMember(error.kind(), code.nextStep())));
+                String step = peer.getName().isEmpty() && hasLeader
+                        ? "It was added, but has never started. Start it, with an empty data directory and --initial-cluster-state=existing, and check the network and the peer certificates."
+                        : LinkAdvice.forSilentMember(error.kind(), code.nextStep());
+                // Without a quorum, no member can be removed.
+                found.accept(down.withError(error).withNextStep(hasLeader ? step + removal(id) : step));
             }
             MemberReport report = reports.getOrDefault(id, MemberReport.NONE);
             // An earlier release does not judge its own disk.
@@ -134,5 +139,10 @@ public final class PeerCheck implements Check {
             found.accept(
                     ProblemCode.MEMBER_LAGGING.of(names.get(self) + " is " + behind + " entries behind the others"));
         }
+    }
+
+    private static String removal(long id) {
+        return " Only if its machine or its data is gone for good, run etcdctl member remove " + Long.toHexString(id)
+                + ", take it out of any cluster file, and then add its replacement.";
     }
 }

@@ -17,7 +17,7 @@ public enum ProblemCode {
             Severity.URGENT,
             15,
             "troubleshooting.md#the-cluster-has-split",
-            "Choose the cluster to keep, and stop the other one's members. Keep their data: it may have writes that exist nowhere else."),
+            "Choose the cluster to keep, and stop the other one's members. Move their data aside: it may have writes that exist nowhere else. Then run garboard status again, before you add them as new members."),
     NO_QUORUM(
             Severity.URGENT,
             3,
@@ -70,7 +70,7 @@ public enum ProblemCode {
             Severity.URGENT,
             3,
             "troubleshooting.md#a-member-is-down",
-            "Read the end of its log and start it, or replace it if its disk is lost. Do not restart other members meanwhile."),
+            "Read the end of its log and start it. Do not restart other members meanwhile."),
     CERTIFICATE_EXPIRED(
             Severity.URGENT,
             0,
@@ -108,6 +108,12 @@ public enum ProblemCode {
             "A full backup follows. Check it with garboard backup verify."),
     BACKUP_UNREADABLE(
             Severity.URGENT, 0, "backup-restore.md#monitoring", "Give the key service the retired key again."),
+
+    WRITES_MAY_BE_MISSING(
+            Severity.WARNING,
+            0,
+            "disaster-recovery.md#a-disk-was-rolled-back",
+            "If a backup or the original directory has later writes, restore that. Otherwise restart the API servers, whose caches may be ahead. Then restart the member, which ends this warning."),
     BACKUP_FAILING(
             Severity.WARNING,
             3,
@@ -124,11 +130,17 @@ public enum ProblemCode {
             6,
             "troubleshooting.md#slow-disk-or-broken-link",
             "Another member reaches both. Check routes, firewalls and certificates between these two."),
-    LEARNER_DOWN(
+    LEARNER_DOWN(Severity.WARNING, 3, "troubleshooting.md#a-member-is-down", "Read the end of its log, and start it."),
+    LEARNER_NOT_PROMOTED(
+            Severity.WARNING,
+            60,
+            "troubleshooting.md#a-membership-change-is-unfinished",
+            "Ask a voter too. If a learner is to be a voter, run etcdctl member promote with its id."),
+    PEER_URLS_DIFFER(
             Severity.WARNING,
             3,
-            "troubleshooting.md#a-member-is-down",
-            "Start it, or remove it with etcdctl member remove."),
+            "troubleshooting.md#a-membership-change-is-unfinished",
+            "Run etcdctl member update, or correct --initial-advertise-peer-urls."),
     MEMBER_LAGGING(
             Severity.WARNING,
             10,
@@ -178,6 +190,7 @@ public enum ProblemCode {
             120,
             "self-managed.md#decisions",
             "Correct or remove the setting, or supply what it waits for."),
+    SETTING_LEFT_BEHIND(Severity.WARNING, 0, "troubleshooting.md#a-setting-is-left-behind", "Remove it."),
     BACKUP_GAP(
             Severity.WARNING,
             0,

@@ -89,8 +89,8 @@ public final class ClusterOverview {
                 .setName(listed.getName())
                 .setHere(listed.getID() == member.header().getMemberId())
                 .setClientUrl(listed.getClientURLsCount() == 0 ? "" : listed.getClientURLs(0));
-        // A name is replicated only once there has been a quorum.
-        if (overview.getHere() && listed.getName().isEmpty()) {
+        // A name is replicated only once there has been a quorum, and a cloned disk has another member's.
+        if (overview.getHere()) {
             overview.setName(problems.memberName());
         }
         if (status == null) {

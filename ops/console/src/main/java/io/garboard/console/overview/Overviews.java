@@ -38,6 +38,15 @@ public final class Overviews {
                 .build();
     }
 
+    /** Of a member that has opened its data, but does not serve clients yet. */
+    public static OverviewResponse waiting(OverviewResponse overview) {
+        OverviewResponse.Builder marked = overview.toBuilder();
+        marked.getMembersBuilderList().stream()
+                .filter(MemberOverview.Builder::getHere)
+                .forEach(self -> self.setRole(Role.WAITING));
+        return marked.build();
+    }
+
     /** Lists a problem that several members report once. */
     static List<Finding> merge(Stream<Finding> findings) {
         Map<List<String>, Finding> merged = new HashMap<>();
@@ -72,8 +81,13 @@ public final class Overviews {
         List<Finding> findings = new ArrayList<>(best.getFindingsList());
         for (OverviewResponse answer : bestFirst.subList(1, bestFirst.size())) {
             for (MemberOverview member : reached(answer).toList()) {
-                members.removeIf(known -> known.getRole() == Role.UNREACHABLE && isSame(known, member));
-                if (members.stream().noneMatch(known -> isSame(known, member))) {
+                // Only a member itself knows that it does not serve, and its peers may see a clone's original under its
+                // id.
+                boolean overrules = member.getHere() && member.getRole() == Role.WAITING && !answer.getPartial();
+                members.removeIf(known -> isSame(known, member)
+                        && (known.getRole() == Role.UNREACHABLE
+                                || (overrules && known.getName().equals(member.getName()))));
+                if (overrules || members.stream().noneMatch(known -> isSame(known, member))) {
                     members.add(member);
                     answer.getFindingsList().stream()
                             .filter(finding -> finding.getReportedByList().contains(member.getName()))

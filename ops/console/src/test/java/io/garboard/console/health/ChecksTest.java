@@ -148,7 +148,7 @@ class ChecksTest {
         for (int id = 1; id <= 3; id++) {
             list.addMembersBuilder().setID(id);
         }
-        return codes(found -> PeerCheck.judge(list.build(), reports, 5, Map.of(), found));
+        return codes(found -> PeerCheck.judge(list.build(), reports, 5, Map.of(), true, found));
     }
 
     @Test

@@ -22,6 +22,7 @@ import io.garboard.core.datadir.Markers;
 import io.garboard.core.datadir.Name;
 import io.garboard.core.member.bootstrap.LogBootstrap;
 import io.garboard.core.peer.wire.StagedRestore;
+import io.garboard.core.peer.wire.StoredBackups;
 import io.garboard.core.wal.WalIdentity;
 import io.garboard.lifecycle.selfmanaged.Backups;
 import io.garboard.lifecycle.selfmanaged.ClusterGoal;
@@ -54,6 +55,7 @@ public final class StoreBackups implements Backups {
     private static final int IDLE_INTERVALS = 3;
 
     private static final Duration IDLE_MAX = Duration.ofMinutes(2);
+    private static final long FURTHEST_WAIT_MILLIS = 2_000;
 
     /** What a restore needs from its process. */
     public interface Host {
@@ -76,6 +78,7 @@ public final class StoreBackups implements Backups {
     private final StartEnvironment environment;
     private final @Nullable BackupStore store;
     private final Duration idle;
+    private final StoreRequest<StoredBackups> furthest;
 
     /** Null until the member runs. */
     private @Nullable SupersededCheck check;
@@ -97,6 +100,7 @@ public final class StoreBackups implements Backups {
         this.host = host;
         this.environment = environment;
         this.store = store;
+        this.furthest = new StoreRequest<>(environment.background());
         this.idle = Collections.min(
                 List.of(changesEvery.multipliedBy(IDLE_INTERVALS).plusSeconds(2), IDLE_MAX));
     }
@@ -158,6 +162,29 @@ public final class StoreBackups implements Backups {
         } catch (IOException e) {
             return Listing.unknown(ErrorText.of(e));
         }
+    }
+
+    @Override
+    public StoredBackups furthest(long clusterId) {
+        try {
+            return furthest.get(() -> readFurthest(clusterId), FURTHEST_WAIT_MILLIS);
+        } catch (IOException e) {
+            return StoredBackups.newBuilder().setError(ErrorText.of(e)).build();
+        }
+    }
+
+    private StoredBackups readFurthest(long clusterId) throws IOException {
+        StoredBackups.Builder found = StoredBackups.newBuilder().setListed(true);
+        for (BackupHistory head : store == null
+                ? List.<BackupHistory>of()
+                : Catalog.outline(store, file -> {}).heads()) {
+            List<BackupFile> chain = head.newestChain();
+            long revision = chain.isEmpty() ? 0 : chain.get(chain.size() - 1).revision();
+            if (head.last().history().clusterId() == clusterId && revision > found.getRevision()) {
+                found.setRevision(revision).setTimeline(head.timeline());
+            }
+        }
+        return found.build();
     }
 
     /** A file's time may come from a wrong clock, so it only shortens the wait. */

@@ -10,12 +10,7 @@ import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.List;
-import java.util.Objects;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /** Asks the backup store whether a restore has replaced a running member's data. One thread at a time. */
@@ -29,17 +24,14 @@ final class SupersededCheck {
     private final BackupStore store;
     private final SavedMember member;
     private final long revision;
-    private final Executor background;
-
-    /** Outlives its deadline, so that a store which is always slow still answers. */
-    private @Nullable FutureTask<List<RestoreRecord>> request;
+    private final StoreRequest<List<RestoreRecord>> request;
 
     private long waitMillis = FIRST_WAIT_MILLIS;
     private List<RestoreRecord> judged = List.of();
     private @Nullable Waiting verdict;
 
     SupersededCheck(BackupStore store, SavedMember member, long revision, Executor background) {
-        this.background = background;
+        this.request = new StoreRequest<>(background);
         this.store = store;
         this.member = member;
         this.revision = revision;
@@ -63,20 +55,9 @@ final class SupersededCheck {
         }
     }
 
-    private List<RestoreRecord> records() throws IOException, InterruptedException {
-        FutureTask<List<RestoreRecord>> pending = request;
-        if (pending == null) {
-            pending = new FutureTask<>(() -> RestoreRecord.read(store));
-            background.execute(pending);
-        }
-        request = null;
+    private List<RestoreRecord> records() throws IOException {
         try {
-            return pending.get(waitMillis, TimeUnit.MILLISECONDS);
-        } catch (ExecutionException e) {
-            throw new IOException(ErrorText.of(Objects.requireNonNullElse(e.getCause(), e)), e);
-        } catch (TimeoutException e) {
-            request = pending;
-            throw new IOException("the backup store has not answered", e);
+            return request.get(() -> RestoreRecord.read(store), waitMillis);
         } finally {
             waitMillis = LATER_WAIT_MILLIS;
         }

@@ -1,5 +1,10 @@
 package io.garboard.lifecycle.selfmanaged;
 
+import io.garboard.core.peer.Survey;
+import io.garboard.core.peer.wire.ManagedStatus;
+import java.util.List;
+import java.util.stream.Collectors;
+
 /** What an operator can do about a member that waits. {@code %s} in a sentence is the subject of the advice. */
 public enum Action {
     // Members that do not answer.
@@ -10,13 +15,15 @@ public enum Action {
     REACH_OTHERS("If they have a leader, repair this member's connection to them. If they are down, start them"),
     BRING_BACK("Bring back the missing members with their disks"),
     DECIDE(
-            "Only if their disks are lost, set on every member either continue-from: {id: NEW-ID, member: %s} or restore: {id: NEW-ID}; both can lose acknowledged writes"),
+            "Only if their disks are lost, set continue-from: {id: NEW-ID, member: %s} on each remaining member; writes that it lacks are lost"),
+    RESTORE_NEWER(
+            "The backups have later writes than any member that is left. Only if the missing disks are lost, set %s"),
     DELIST(
             "Each needs --self-managed. Only if its disk is lost for good, remove %s from every member's --initial-cluster: the cluster then starts from the newest backup, or empty"),
     LIST_ALL(
-            "Each needs --self-managed. Only if all disks are lost, list every member as initial-cluster in each one's --cluster-file, which restores the newest backup if there is one"),
+            "Each needs --self-managed. Only if all disks are lost, list every remaining member as initial-cluster in each one's --cluster-file (this one is %s), which restores the newest backup if there is one. Delete the file once they are ready"),
     LIST_AND_RESTORE(
-            "Only if their disks are lost, list every member as initial-cluster in each one's --cluster-file and set restore: {id: NEW-ID}"),
+            "Only if their disks are lost, list every remaining member as initial-cluster in each one's --cluster-file (this one is %s) and set restore: {id: NEW-ID}. Delete the file once they are ready"),
     REPAIR_OR_RESTORE("Repair it, or set restore: {id: NEW-ID} on every member to go back to the newest backup"),
 
     // The member list.
@@ -27,7 +34,7 @@ public enum Action {
     LIST_OR_STOP_CALLER(
             "If this lasts, a member that is not in --initial-cluster keeps connecting to this one: add it to the list, or stop it"),
     ALLOW_BOOTSTRAP("To bootstrap an empty cluster, remove --initial-cluster-state=existing"),
-    ADD_MEMBER("Add it, with kubeadm join or etcdctl member add, or stop it"),
+    ADD_MEMBER("Add it, with kubeadm join or etcdctl member add %s, or stop it"),
     REPLACE_MEMBER("Remove it (etcdctl member remove %s), add it again, and start it with an empty data directory"),
 
     // A decision that is held up.
@@ -40,7 +47,7 @@ public enum Action {
             "Restart every member with the setting. If the named one has no usable data, name another member, under a new id"),
     START_RESTORED(
             "Start the restored cluster. To serve this member's older data instead, remove the setting; to restore again, change its id"),
-    REMOVE_SETTING("Remove the restore setting, and choose one of the clusters"),
+
     CORRECT_SETTING("Remove the setting, or correct it and change its id to try it again"),
 
     // Several clusters.
@@ -73,6 +80,25 @@ public enum Action {
 
     Action(String sentence) {
         this.sentence = sentence;
+    }
+
+    /** The setting that restores a lineage's newest state. Unquoted, YAML takes some timelines for numbers. */
+    public static String restoreOf(String timeline) {
+        return "restore: {id: NEW-ID, timeline: '" + timeline + "'}";
+    }
+
+    /** The arguments of {@code etcdctl member add}. */
+    public static String addition(String name, List<String> peerUrls) {
+        return name + " --learner --peer-urls=" + String.join(",", peerUrls);
+    }
+
+    /** The value of {@code initial-cluster} that lists these members. */
+    public static String listOf(List<ManagedStatus> members) {
+        return members.stream()
+                .flatMap(member -> Survey.ownUrls(member).stream().map(url -> member.getName() + "=" + url))
+                .distinct()
+                .sorted()
+                .collect(Collectors.joining(","));
     }
 
     String text(String subject) {

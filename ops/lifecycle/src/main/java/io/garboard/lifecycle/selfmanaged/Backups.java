@@ -2,6 +2,7 @@ package io.garboard.lifecycle.selfmanaged;
 
 import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.peer.wire.StagedRestore;
+import io.garboard.core.peer.wire.StoredBackups;
 import io.garboard.core.wal.WalIdentity;
 import java.io.IOException;
 import java.util.Set;
@@ -48,6 +49,9 @@ public interface Backups {
     }
 
     Listing list(ClusterGoal.@Nullable Restore setting);
+
+    /** The furthest lineage of this cluster. Returns within seconds, with an error if the store has not responded. */
+    StoredBackups furthest(long clusterId);
 
     /** Restores beside the member's data, and tries the keys. Leaves a running member the disk space that it needs. */
     StagedRestore stage(ClusterGoal.Restore setting, String backend) throws IOException;

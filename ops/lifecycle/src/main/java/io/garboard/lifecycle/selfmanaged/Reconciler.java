@@ -1,5 +1,6 @@
 package io.garboard.lifecycle.selfmanaged;
 
+import io.garboard.console.health.Problem;
 import io.garboard.core.cluster.ClusterMember;
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.Exclusion;
@@ -10,6 +11,7 @@ import io.garboard.core.node.NodeStatus;
 import io.garboard.core.peer.Survey;
 import io.garboard.core.peer.wire.ManagedMember;
 import io.garboard.core.peer.wire.ManagedStatus;
+import io.garboard.core.peer.wire.StoredBackups;
 import io.garboard.lifecycle.selfmanaged.Waiting.Reason;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -37,6 +39,8 @@ public final class Reconciler {
     /** Longer than an election. */
     private static final long LEADERLESS_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+    private static final long RELIST_NANOS = TimeUnit.MINUTES.toNanos(1);
+
     private final String name;
     private final Supplier<ClusterGoal> goals;
     private final DataDir dir;
@@ -48,14 +52,18 @@ public final class Reconciler {
     private final Consumer<String> restart;
     private final WaitingLog log;
     private final LeaderReconciler leader;
+    private final Backups backups;
+    private final SpentSettings spent = new SpentSettings();
 
     private volatile ClusterGoal goal;
 
     private volatile boolean forming;
+    private volatile StoredBackups ownBackups = StoredBackups.getDefaultInstance();
     /** When a leader was last seen or looked for. */
     private long soughtNanos;
 
     private long leaderSeenNanos;
+    private long listedNanos;
     private boolean seekingLeader;
     private boolean reachedMajority;
     private boolean reconciling;
@@ -74,6 +82,7 @@ public final class Reconciler {
         this.name = name;
         this.goals = goals;
         this.dir = dir;
+        this.backups = backups;
 
         this.settings = new SettingsWatch(name, backend, dir, backups, nanoClock);
         this.member = member;
@@ -115,6 +124,8 @@ public final class Reconciler {
                 .setMemberId(node.memberId())
                 .setLeader(node.isLeader())
                 .setAppliedIndex(node.appliedIndex())
+                .setRevision(member.revision())
+                .setOwnBackups(ownBackups)
                 .setForming(forming)
                 .addAllRemovedCandidates(leader.removedCandidates())
                 .setWaiting(node.isLeader() ? leader.obstacle() : "");
@@ -142,6 +153,11 @@ public final class Reconciler {
         return settings.problem();
     }
 
+    /** Any thread. */
+    public List<Problem> spentSettings() {
+        return spent.problems();
+    }
+
     /** Null if the member waits for nothing. Any thread. */
     public @Nullable Waiting waiting() {
         return log.current();
@@ -161,6 +177,11 @@ public final class Reconciler {
         // Reading the backups must not delay the start.
         boolean isFirst = histories.checkStore(restart);
         checkFormed(member.status());
+        spent.update(
+                configured,
+                settings.decisions(),
+                mayServe() && waiting() == null && member.status().leaderId() != 0 ? member.members() : List.of(),
+                nanoClock.getAsLong());
         boolean restoring = !isFirst && settings.check(goal);
         List<List<String>> urls = clusterTargets();
         reconciling = urls != null;
@@ -179,11 +200,28 @@ public final class Reconciler {
             return;
         }
         try {
-            known.follow(member.members(), wasForced(configured));
+            known.follow(namedMembers(), wasForced(configured));
         } catch (IOException e) {
             // A full disk must not keep the member from serving. A restore checks the live membership too.
             LOG.debug("cannot record the members", e);
         }
+    }
+
+    /** Names are replicated only by a quorum, which a restored snapshot or a renamed member may never have had. */
+    private List<ClusterMember> namedMembers() {
+        long self = member.status().memberId();
+        List<ClusterMember> members = member.members();
+        boolean neverFormed = members.stream().noneMatch(ClusterMember::isStarted);
+        return members.stream()
+                .map(each -> neverFormed || each.id() == self
+                        ? new ClusterMember(
+                                each.id(),
+                                each.id() == self ? name : Long.toHexString(each.id()),
+                                each.peerUrls(),
+                                each.clientUrls(),
+                                each.learner())
+                        : each)
+                .toList();
     }
 
     /** While the setting that forced this cluster stands, those that it left behind may prove it a mistake. */
@@ -208,6 +246,7 @@ public final class Reconciler {
         // A learner never times its leader out.
         boolean led = node.leaderId() != 0 && !node.isLearner();
         if (led) {
+            ownBackups = StoredBackups.getDefaultInstance();
             soughtNanos = now;
             leaderSeenNanos = now;
             log.set(ledWait());
@@ -331,10 +370,22 @@ public final class Reconciler {
         if (!rivals.isEmpty()) {
             return Waiting.severalClusters("this member and " + Survey.names(rivals));
         }
+        Waiting heldUp = settings.problem();
+        if (heldUp != null && goal.hasPendingRestore(settings.decisions())) {
+            return new Waiting(Reason.NO_QUORUM, "this member finds no quorum, and " + heldUp.cause(), heldUp.advice());
+        }
+        // A listing can take dozens of requests.
+        if (!ownBackups.getListed() || nanoClock.getAsLong() - listedNanos >= RELIST_NANOS) {
+            ownBackups = backups.furthest(member.clusterId());
+            listedNanos = nanoClock.getAsLong();
+        }
         List<String> findings = new ArrayList<>();
-        ClusterGoal all = goal.listsAll() ? goal : goal.withMembers(KnownMembers.of(name, member.members()));
+        ClusterGoal all = goal.listsAll() ? goal : goal.withMembers(KnownMembers.of(name, namedMembers()));
         for (ManagedMember other : all.except(name)) {
-            ManagedStatus peer = peers.where(each -> each.getName().equals(other.getName())).stream()
+            ManagedStatus peer = peers
+                    .where(each -> each.getName().equals(other.getName())
+                            || Survey.ownUrls(each).equals(other.getPeerUrlsList()))
+                    .stream()
                     .findFirst()
                     .orElse(null);
             if (peer == null) {

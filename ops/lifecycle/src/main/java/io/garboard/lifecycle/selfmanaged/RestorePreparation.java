@@ -114,6 +114,11 @@ public final class RestorePreparation {
                 ManagedStatus founder = peers.of(goal.founder());
                 if (founder != null && isPreparedFor(restore, founder)) {
                     offered = founder.hasStagedRestore() ? founder.getStagedRestore() : offered;
+                } else if (staged == null && founder == null) {
+                    return waits(
+                                    restore,
+                                    "the first member of the list stages it, but " + peers.silence(goal.founder()))
+                            .then(Action.LIST_THE_REST);
                 } else if (staged == null) {
                     return waits(restore, goal.founder().getName() + " has not staged it with these values yet")
                             .then(Action.SAME_SETTING);

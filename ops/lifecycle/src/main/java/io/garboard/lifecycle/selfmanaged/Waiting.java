@@ -5,6 +5,7 @@ import io.garboard.console.health.ProblemCode;
 import io.garboard.core.peer.Survey;
 import io.garboard.core.peer.wire.ManagedStatus;
 import io.garboard.core.peer.wire.ManagedStatus.State;
+import io.garboard.core.peer.wire.StoredBackups;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -109,19 +110,37 @@ public record Waiting(Reason reason, String cause, List<Advice> advice) {
                 .flatMap(each -> Stream.concat(each.getWantedList().stream(), each.getMembersList().stream()))
                 .allMatch(member ->
                         member.getName().isEmpty() || Survey.names(seen).contains(member.getName()));
-        String newest = Survey.newest(survivors);
+        ManagedStatus newest = Survey.newest(survivors);
+        StoredBackups backups = newest.getOwnBackups();
         Waiting waiting = new Waiting(
                 Reason.NO_QUORUM,
-                (seesAll ? "the cluster has no quorum: " : "this member finds no quorum: ") + finding);
+                (seesAll ? "the cluster has no quorum: " : "this member finds no quorum: ")
+                        + finding
+                        + (backups.getError().isEmpty()
+                                ? ""
+                                : "; the backup store may have later writes, but cannot be read: "
+                                        + backups.getError()));
         // A member rejects a setting that names one outside its list.
         if (goal.listsAll()
                 && seen.stream().anyMatch(each -> each.getWantedList().stream()
-                        .noneMatch(member -> member.getName().equals(newest)))) {
+                        .noneMatch(member -> member.getName().equals(newest.getName())))) {
             waiting = waiting.then(Action.SAME_LIST);
         }
-        return seesAll
-                ? waiting.then(Action.BRING_BACK).then(Action.DECIDE, newest)
-                : waiting.unseen(peers, Action.DECIDE, newest);
+        waiting = seesAll ? waiting.then(Action.BRING_BACK) : waiting.unseen(peers);
+        // Which step loses least is not known until that member has asked the store.
+        boolean isEarly = newest.hasOwnBackups()
+                && !backups.getListed()
+                && backups.getError().isEmpty();
+        if (isEarly || (!seesAll && peers.tlsFailed())) {
+            return waiting;
+        }
+        return backups.getRevision() > newest.getRevision()
+                ? waiting.then(
+                        Action.RESTORE_NEWER,
+                        (seesAll ? "" : "initial-cluster: " + Action.listOf(seen) + " and ")
+                                + Action.restoreOf(backups.getTimeline())
+                                + (seesAll ? " on every member" : " on the members of that list"))
+                : waiting.then(Action.DECIDE, newest.getName());
     }
 
     /**
@@ -130,10 +149,11 @@ public record Waiting(Reason reason, String cause, List<Advice> advice) {
      * @param lastResort for when they are gone; left out if one of them evidently runs
      */
     public Waiting unseen(Survey peers, Action lastResort, String subject) {
-        Waiting asking = then(Action.ASK_OTHERS);
-        return peers.tlsFailed()
-                ? asking.then(Action.FIX_PEER_TLS)
-                : asking.then(Action.REACH_OTHERS).then(lastResort, subject);
+        return peers.tlsFailed() ? unseen(peers) : unseen(peers).then(lastResort, subject);
+    }
+
+    private Waiting unseen(Survey peers) {
+        return then(Action.ASK_OTHERS).then(peers.tlsFailed() ? Action.FIX_PEER_TLS : Action.REACH_OTHERS);
     }
 
     public static Waiting severalClusters(String finding) {

@@ -50,8 +50,8 @@ record ExternalPolicy(ManagedStatus own, String finding, ClusterGoal goal, Peers
             return Step.Wait.hold(new Waiting(Reason.UNUSABLE_DATA, "this learner has lost its data")
                     .then(Action.REPLACE_MEMBER, Long.toHexString(seat.getId())));
         } else if (seat == null && !outside.wasMember()) {
-            return Step.Wait.hold(
-                    new Waiting(Reason.UNWANTED, "the cluster has no member at this peer URL").then(Action.ADD_MEMBER));
+            return Step.Wait.hold(new Waiting(Reason.UNWANTED, "the cluster has no member at this peer URL")
+                    .then(Action.ADD_MEMBER, Action.addition(own.getName(), Survey.ownUrls(own))));
         }
         return Step.Wait.toJoin(ClusterPolicy.notAdded(leader));
     }
@@ -67,7 +67,7 @@ record ExternalPolicy(ManagedStatus own, String finding, ClusterGoal goal, Peers
                             Reason.UNUSABLE_DATA,
                             "this member cannot use its data (" + finding + "), and reaches no member that has any "
                                     + peers.errors())
-                    .unseen(peers, Action.LIST_AND_RESTORE, ""));
+                    .unseen(peers, Action.LIST_AND_RESTORE, Action.listOf(List.of(own))));
         } else if (outside.wasMember()
                 || !goal.mayFound()
                 || goal.continueFrom() != null
@@ -76,7 +76,7 @@ record ExternalPolicy(ManagedStatus own, String finding, ClusterGoal goal, Peers
             return Step.Wait.hold(new Waiting(
                             Reason.NO_ANSWER,
                             "this member belongs to a cluster, and no member with data answers " + peers.errors())
-                    .unseen(peers, Action.LIST_ALL, ""));
+                    .unseen(peers, Action.LIST_ALL, Action.listOf(List.of(own))));
         } else if (!outside.quiet()) {
             return Step.Wait.hold(new Waiting(Reason.FORMING, "listening for running members"));
         }
@@ -87,7 +87,7 @@ record ExternalPolicy(ManagedStatus own, String finding, ClusterGoal goal, Peers
             case ONE, SEVERAL, IN_USE ->
                 Step.Wait.hold(
                         new Waiting(Reason.NO_ANSWER, "the backup store has a cluster's files, and no member calls")
-                                .unseen(peers, Action.LIST_ALL, ""));
+                                .unseen(peers, Action.LIST_ALL, Action.listOf(List.of(own))));
         };
     }
 }

@@ -94,7 +94,7 @@ public record ImportPolicy(ManagedStatus own, Survey peers) {
                             Reason.UNWANTED,
                             name(member)
                                     + " runs the imported cluster, which does not list this member. Its data directory must be empty to join")
-                    .then(Action.ADD_MEMBER));
+                    .then(Action.ADD_MEMBER, Action.addition(own.getName(), ownUrls())));
         }
         return seat.getUnstarted()
                 ? new Step.Join(inviter, own.getMemberId())
@@ -136,5 +136,12 @@ public record ImportPolicy(ManagedStatus own, Survey peers) {
 
     private static String name(ManagedMember member) {
         return member.getName().isEmpty() ? String.join(",", member.getPeerUrlsList()) : member.getName();
+    }
+
+    private List<String> ownUrls() {
+        return own.getMembersList().stream()
+                .filter(member -> member.getId() == own.getMemberId())
+                .flatMap(member -> urls(member).stream())
+                .toList();
     }
 }

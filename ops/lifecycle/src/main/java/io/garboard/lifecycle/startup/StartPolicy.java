@@ -35,7 +35,10 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
         } else if (goal == null) {
             return unusable() != null
                     ? refuseUnusable()
-                    : start(flags.forceNewCluster() ? new Step.ForceNewCluster() : new Step.Start());
+                    : start(
+                            flags.forceNewCluster() && !state.hadForceFlag()
+                                    ? new Step.ForceNewCluster()
+                                    : new Step.Start());
         }
         ManagedStatus own = status(goal);
         boolean stopped = own.getState() == ManagedStatus.State.STOPPED;
@@ -137,15 +140,11 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
         Exclusion exclusion = state.exclusion();
         if (exclusion != null && !force && flags.goal() == null) {
             return new Step.Refuse(exclusionText(exclusion), true);
-        } else if (exclusion == Exclusion.DIVERGED && !force) {
+        } else if (exclusion != null && !force) {
             return stop(new Waiting(Reason.UNUSABLE_DATA, "this member has committed entries that its cluster lacks")
                     .then(Action.KEEP_OWN, flags.name())
                     .then(Action.REJOIN_EMPTY));
-        } else if (exclusion == Exclusion.CLAIMED && !force) {
-            return stop(new Waiting(
-                            Reason.UNUSABLE_DATA,
-                            "another cluster has this member's peer URL, so it carries out no restore")
-                    .then(Action.REMOVE_SETTING));
+
         } else if (isCorrupt()) {
             boolean hasSource = !force || (state.walFromStart() && !state.rebuilding());
             return state.replaceable() && hasSource ? new Step.Quarantine() : new Step.Salvage(flags.dropDamagedRows());

@@ -83,11 +83,36 @@ public final class Startup {
                 host.lock();
                 locked = true;
             } else if (step == null) {
+                followForceFlag(policy.state());
                 return policy.backend(false);
             } else {
                 run(step, policy);
             }
         }
+    }
+
+    /** A forgotten flag would split off this member at each restart, so it acts again only after a start without it. */
+    private void followForceFlag(DirState state) throws IOException {
+        if (!flags.forceNewCluster()) {
+            dir.markers().wal().setHadForceFlag(false);
+        } else if (state.hadForceFlag()) {
+            LOG.warn(
+                    "--force-new-cluster is ignored, because the last start had it too: remove it. To force a new cluster again, first start once without it");
+        } else if (!state.hasWal()) {
+            // There is nothing to force, and the cluster that it joins must not be split later.
+            dir.markers().wal().setHadForceFlag(true);
+        }
+    }
+
+    /** The member has started with the last plan, and does not serve yet. */
+    public void started() throws IOException {
+        if (flags.forceNewCluster()) {
+            dir.markers().wal().setHadForceFlag(true);
+        }
+    }
+
+    public StartFlags flags() {
+        return flags;
     }
 
     /** For a member that is not self-managed; {@link ManagedStartup} does the same for the others. */
@@ -126,7 +151,8 @@ public final class Startup {
         WalIdentity identity = policy.state().identity();
         forced = start instanceof Step.ForceNewCluster && identity != null;
 
-        return new Plan(policy.backend(false), forced ? rules.forcedNew() : rules, identity);
+        return new Plan(
+                policy.backend(false), rules.withForceNew(forced || (identity == null && rules.forceNew())), identity);
     }
 
     /** Runs a step that needs only this machine. */

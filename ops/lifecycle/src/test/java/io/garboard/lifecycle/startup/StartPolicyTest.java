@@ -38,6 +38,7 @@ class StartPolicyTest {
             LOCK storage/x WAL                                        | managed      | Start
             LOCK storage/x WAL                                        | force        | ForceNewCluster
             LOCK storage/x                                            | managed      | AskPeers
+            LOCK storage/x WAL wal/forced-0                           | force        | ForceNewCluster
             LOCK storage/x WAL wal/obsolete                           | managed      | AskPeers
             LOCK storage/x WAL wal/lost-data-2                        |              | Refuse excluded
             LOCK storage/x WAL wal/lost-data-2                        | force        | Refuse excluded

@@ -53,10 +53,14 @@ public record ClusterSettings(
 
     /** A copy with {@code --force-new-cluster} set. */
     public ClusterSettings forcedNew() {
+        return withForceNew(true);
+    }
+
+    public ClusterSettings withForceNew(boolean force) {
         return new ClusterSettings(
                 founders,
                 remotes,
-                true,
+                force,
                 strictReconfigCheck,
                 maxLearners,
                 corruptCheckInterval,

@@ -1,0 +1,88 @@
+package io.garboard.lifecycle.health;
+
+import io.garboard.console.health.Check;
+import io.garboard.console.health.MemberCheck;
+import io.garboard.console.health.Problem;
+import io.garboard.console.health.ProblemCode;
+import io.garboard.core.cluster.ClusterMember;
+import io.garboard.core.member.MembershipControl;
+import io.garboard.core.member.RaftMember;
+import io.garboard.lifecycle.startup.StartFlags;
+import java.util.Collections;
+import java.util.List;
+import java.util.function.Consumer;
+
+/**
+ * Compares a running member with its flags.
+ *
+ * @param advertised empty if the flag has its default, which says nothing about where the member is
+ * @param savesBackups whether the backup configuration names this member, which may then stay a learner
+ */
+public record RecoveryCheck(RaftMember member, StartFlags flags, List<String> advertised, boolean savesBackups)
+        implements Check {
+
+    @Override
+    public void run(Consumer<Problem> found) {
+        MembershipControl cluster = member.membership();
+        long id = cluster.status().memberId();
+        cluster.members().stream().filter(each -> each.id() == id).forEach(self -> checkListing(self, found));
+        if (flags.goal() == null && !member.hasLeader()) {
+            found.accept(noQuorum());
+        }
+        if (flags.forceNewCluster()) {
+            found.accept(leftBehind(
+                    "--force-new-cluster", "It forces no other cluster until the member has started without it."));
+        }
+        if (flags.dropDamagedRows()) {
+            found.accept(leftBehind("--drop-damaged-rows", "Otherwise it drops the next corrupt rows unasked."));
+        }
+        if (member.mayLackWrites()) {
+            found.accept(ProblemCode.WRITES_MAY_BE_MISSING.of(
+                    flags.name() + " started on a backend that was ahead of its WAL, so later writes may be missing"));
+        }
+    }
+
+    private Problem noQuorum() {
+        return MemberCheck.NO_LEADER.withNextStep(
+                "Run garboard status on the other members first: they may be serving. Start the missing members with their disks, and check the network between them. "
+                        + (flags.forceNewCluster()
+                                ? removal("--force-new-cluster") + ": the flag has acted before, and is ignored. "
+                                : "")
+                        + "Only if a majority is lost for good, stop all members, and start the one with the highest revision once with --force-new-cluster; writes that it lacks are lost. Then add the others with empty data directories.");
+    }
+
+    private Problem leftBehind(String flag, String why) {
+        return ProblemCode.SETTING_LEFT_BEHIND
+                .of(flags.name() + " runs with " + flag)
+                .about(flag)
+                .withNextStep(removal(flag) + ". " + why);
+    }
+
+    private String removal(String flag) {
+        return "Remove " + flag + " from the configuration of " + flags.name() + ", and restart it";
+    }
+
+    private void checkListing(ClusterMember self, Consumer<Problem> found) {
+        String id = Long.toHexString(self.id());
+        if (self.learner() && self.isStarted() && !savesBackups) {
+            found.accept(ProblemCode.LEARNER_NOT_PROMOTED
+                    .of(flags.name() + " is a learner, which does not vote and takes no writes")
+                    .withNextStep("If it is to be a voter, run etcdctl member promote " + id + " on another member."));
+        }
+        if (advertised.isEmpty() || !Collections.disjoint(advertised, self.peerUrls())) {
+            return;
+        }
+        String urls = String.join(",", advertised);
+        String text = flags.name() + " advertises the peer URL " + urls + ", but its data is that of member " + id
+                + " at " + String.join(",", self.peerUrls());
+        found.accept(
+                ProblemCode.PEER_URLS_DIFFER
+                        .of(text)
+                        .withNextStep(
+                                member.hasLeader()
+                                        ? "If the flag is right, run etcdctl member update " + id + " --peer-urls="
+                                                + urls + ". Otherwise correct --initial-advertise-peer-urls."
+                                        : "If " + (self.isStarted() ? self.name() : id)
+                                                + " still runs there, this is a copy of its disk: stop this one, empty its data directory, and add it as a new member. If it has moved, give every member the new peer URLs in --initial-cluster."));
+    }
+}

@@ -1,0 +1,45 @@
+package io.garboard.lifecycle.restore;
+
+import io.garboard.config.ErrorText;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/** A request to the backup store that outlives its deadline, so that a store which is always slow still responds. One thread at a time. */
+final class StoreRequest<T> {
+
+    private final Executor background;
+    private @Nullable FutureTask<T> request;
+
+    StoreRequest(Executor background) {
+        this.background = background;
+    }
+
+    /** Sends the request, unless an earlier one's response is still to be taken. */
+    T get(Callable<T> call, long waitMillis) throws IOException {
+        FutureTask<T> pending = request;
+        if (pending == null) {
+            pending = new FutureTask<>(call);
+            background.execute(pending);
+        }
+        request = null;
+        try {
+            return pending.get(waitMillis, TimeUnit.MILLISECONDS);
+        } catch (ExecutionException e) {
+            throw new IOException(ErrorText.of(Objects.requireNonNullElse(e.getCause(), e)), e);
+        } catch (TimeoutException e) {
+            request = pending;
+            throw new IOException("the backup store has not answered", e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException();
+        }
+    }
+}

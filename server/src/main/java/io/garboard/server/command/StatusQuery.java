@@ -1,0 +1,84 @@
+package io.garboard.server.command;
+
+import io.garboard.console.health.ProblemCode;
+import io.garboard.console.overview.Overviews;
+import io.garboard.console.overview.Splits;
+import io.garboard.console.wire.Finding;
+import io.garboard.console.wire.MemberOverview;
+import io.garboard.console.wire.OverviewResponse;
+import java.io.IOException;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Whom {@code garboard status} asks, and what it concludes from their responses. */
+public record StatusQuery(Transport transport, InstantSource clock) {
+
+    /** The overviews that have arrived, and the errors by URL. */
+    public record Responses(List<OverviewResponse> overviews, Map<String, String> failures) {}
+
+    public interface Transport {
+        Responses ask(List<String> urls, boolean withUser) throws IOException, InterruptedException;
+    }
+
+    /**
+     * Returns a report without members if no endpoint responds.
+     *
+     * @throws IOException if the endpoints have different cluster ids
+     */
+    public StatusReport run(List<String> endpoints) throws IOException, InterruptedException {
+        Responses asked = transport.ask(endpoints, true);
+        List<OverviewResponse> answers = new ArrayList<>(asked.overviews);
+        if (answers.isEmpty()) {
+            return new StatusReport(OverviewResponse.getDefaultInstance(), asked.failures, clock.instant());
+        }
+        List<String> clusters = answers.stream()
+                .map(OverviewResponse::getClusterId)
+                .filter(id -> !id.isEmpty())
+                .distinct()
+                .toList();
+        if (clusters.size() > 1) {
+            throw new IOException("the endpoints belong to different clusters, " + String.join(" and ", clusters)
+                    + ". If that is intended, ask them one at a time. Otherwise the cluster has split. "
+                    + ProblemCode.CLUSTER_SPLIT.of("").nextStep() + " See docs/" + ProblemCode.CLUSTER_SPLIT.runbook());
+        }
+        // Before the others are asked, whose loopback URLs may lead to a copy on this machine.
+        Optional<Finding> split = Splits.among(answers, clock.instant());
+        answers.addAll(askUnreached(Overviews.combine(answers), endpoints, clusters));
+        OverviewResponse.Builder overview = Overviews.combine(answers).toBuilder();
+        if (overview.getFindingsCount() == 0 && asked.overviews.stream().allMatch(StatusQuery::isOfLearner)) {
+            overview.addFindings(ProblemCode.LEARNER_NOT_PROMOTED
+                    .of("Only learners were asked, which take no writes")
+                    .finding("garboard status", clock.millis()));
+        }
+        split.ifPresent(finding -> overview.addFindings(0, finding));
+        return new StatusReport(overview.build(), asked.failures, clock.instant());
+    }
+
+    /** A member that its peers cannot reach may wait or be cut off. It needs no login then, so it is sent no password. */
+    private List<OverviewResponse> askUnreached(OverviewResponse known, List<String> asked, List<String> clusters)
+            throws IOException, InterruptedException {
+        List<MemberOverview> missing = known.getMembersList().stream()
+                .filter(member -> member.getRole() == MemberOverview.Role.UNREACHABLE)
+                .toList();
+        List<String> urls = missing.stream()
+                .map(MemberOverview::getClientUrl)
+                .filter(url ->
+                        !url.isEmpty() && !asked.contains(url) && !asked.contains(url.replaceFirst("^https?://", "")))
+                .toList();
+        // A sidecar advertises a loopback URL, which may lead to another store here.
+        return transport.ask(urls, false).overviews.stream()
+                .filter(answer -> answer.getPartial()
+                        ? missing.stream().anyMatch(member -> member.getName()
+                                .equals(answer.getMembers(0).getName()))
+                        : clusters.contains(answer.getClusterId()))
+                .toList();
+    }
+
+    private static boolean isOfLearner(OverviewResponse answer) {
+        return answer.getMembersList().stream()
+                .anyMatch(member -> member.getHere() && member.getRole() == MemberOverview.Role.LEARNER);
+    }
+}
