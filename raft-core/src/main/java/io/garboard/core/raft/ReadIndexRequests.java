@@ -14,7 +14,8 @@ import java.util.Set;
  *
  * <p>Confined to the core's thread. Invariants: no request is answered before the term has committed an entry of its own,
  * since until then the commit index may be too low; nor before a majority has answered a heartbeat that was sent after it.
- * All that wait when a majority answers a later one's heartbeat are answered with it.
+ * All that wait when a majority answers a later one's heartbeat are answered with it. A follower that forms a quorum with the
+ * leader needs no heartbeat, since its request confirms the term, but only for itself (ADR 0052).
  */
 final class ReadIndexRequests {
 
@@ -61,12 +62,24 @@ final class ReadIndexRequests {
     }
 
     private void openRound(Request request) {
+        if (isQuorumWith(request.from)) {
+            answer(request, core.log().commitIndex());
+            return;
+        }
         Set<Long> confirmedBy = new HashSet<>();
         confirmedBy.add(core.id());
         rounds.addLast(new Round(++lastRoundId, request, core.log().commitIndex(), confirmedBy));
         if (!answerConfirmed()) {
             replication.heartbeat(latestRoundId());
         }
+    }
+
+    private boolean isQuorumWith(long follower) {
+        Membership membership = core.membership();
+        return follower != core.id()
+                && membership.isVoter(follower)
+                && membership.isVoter(core.id())
+                && membership.quorum() <= 2;
     }
 
     /** A member answered the heartbeat that carried {@code roundId}: it confirms that round and all before it. */
@@ -93,17 +106,17 @@ final class ReadIndexRequests {
             }
         }
         while (!rounds.isEmpty() && rounds.getFirst().id <= upTo) {
-            answer(rounds.removeFirst());
+            Round round = rounds.removeFirst();
+            answer(round.request, round.index);
         }
         return upTo != 0;
     }
 
-    private void answer(Round round) {
-        Request request = round.request;
+    private void answer(Request request, long index) {
         if (request.from == core.id()) {
-            core.readReady(new ReadState(request.context, round.index));
+            core.readReady(new ReadState(request.context, index));
         } else {
-            core.send(new ReadIndexResponse(core.id(), request.from, core.term(), request.context, round.index));
+            core.send(new ReadIndexResponse(core.id(), request.from, core.term(), request.context, index));
         }
     }
 }

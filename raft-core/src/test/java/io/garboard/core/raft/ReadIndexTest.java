@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.garboard.core.raft.Message.AppendRequest;
 import io.garboard.core.raft.Message.HeartbeatResponse;
 import io.garboard.core.raft.Ready.ReadState;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ReadIndexTest {
@@ -63,6 +64,72 @@ class ReadIndexTest {
         assertThat(cluster.member(3).readStates).containsExactly(new ReadState(5, 2));
         assertThat(cluster.member(3).core().mayReadLocally()).isFalse();
         assertThat(cluster.member(1).core().mayReadLocally()).isFalse();
+    }
+
+    @Test
+    void aFollowerAmongThreeVotersNeedsNoHeartbeat() {
+        CoreCluster cluster = CoreCluster.ofVoters(3);
+        cluster.elect(1);
+        cluster.member(1).propose("a");
+        cluster.deliverAll();
+
+        cluster.member(3).readIndex(5);
+        cluster.deliver(ReadIndexTest::isAboutReads);
+
+        assertThat(cluster.member(3).readStates).containsExactly(new ReadState(5, 2));
+    }
+
+    @Test
+    void aFollowerAmongFourVotersWaitsForAHeartbeatRound() {
+        CoreCluster cluster = CoreCluster.ofVoters(4);
+        cluster.elect(1);
+        assertWaitsForHeartbeats(cluster, 3);
+    }
+
+    @Test
+    void aLearnerWaitsForAHeartbeatRound() {
+        CoreCluster cluster = CoreCluster.ofVoters(0);
+        Membership members = new Membership(List.of(1L, 2L, 3L), List.of(4L));
+        for (long id = 1; id <= 4; id++) {
+            cluster.add(id, members, new MemoryLog());
+        }
+        cluster.elect(1);
+        assertWaitsForHeartbeats(cluster, 4);
+    }
+
+    @Test
+    void aFollowerWaitsForTheFirstCommitOfTheTerm() {
+        CoreCluster cluster = CoreCluster.ofVoters(3);
+        cluster.timeOut(1);
+        cluster.deliver(message -> !(message instanceof Message.AppendResponse));
+        assertWaitsForHeartbeats(cluster, 3);
+    }
+
+    /** The request may have been sent before the leader's own read began. */
+    @Test
+    void aFollowersRequestConfirmsNoOtherRead() {
+        CoreCluster cluster = CoreCluster.ofVoters(3);
+        cluster.elect(1);
+
+        cluster.member(3).readIndex(5);
+        cluster.member(1).readIndex(7);
+        cluster.deliver(ReadIndexTest::isAboutReads);
+
+        assertThat(cluster.member(3).readStates).hasSize(1);
+        assertThat(cluster.member(1).readStates).isEmpty();
+    }
+
+    private static void assertWaitsForHeartbeats(CoreCluster cluster, long reader) {
+        assertThat(cluster.member(reader).readIndex(5)).isTrue();
+        cluster.deliver(ReadIndexTest::isAboutReads);
+        assertThat(cluster.member(reader).readStates).isEmpty();
+
+        cluster.tickAll(3);
+        assertThat(cluster.member(reader).readStates).containsExactly(new ReadState(5, 1));
+    }
+
+    private static boolean isAboutReads(Message message) {
+        return message instanceof Message.ReadIndexRequest || message instanceof Message.ReadIndexResponse;
     }
 
     @Test
