@@ -31,9 +31,6 @@ final class ManagedMachine {
     /** Null unless its disk began as a copy of that machine's. */
     ManagedMachine clonedFrom;
 
-    /** Of the last snapshot that a leader has sent it. */
-    long snapshotIndex;
-
     /** Whether its peer certificate is of another CA than the others'. */
     boolean hasWrongCa;
     /** Of the intact data on its disk; null if there is none. */

@@ -322,7 +322,7 @@ final class ManagedNetwork implements PeerNetwork {
             }
             if (delivered[0]) {
                 simulation.count("snapshots");
-                other.machine.snapshotIndex = file.header().index();
+
                 callback.delivered();
             } else {
                 callback.failed("not taken");

@@ -279,7 +279,7 @@ enum Mistake {
         }
     },
 
-    /** The leader still has the snapshot file that it sent to the last new member. */
+    /** The leader's backend has not committed the new address yet when the new member needs a snapshot. */
     MEMBER_JOINS_RIGHT_AFTER_A_MOVE(1, 1, PLAIN) {
         @Override
         void make(OperatorSimulation world) throws IOException {
@@ -287,16 +287,12 @@ enum Mistake {
             owesUpTo(world, revision(first));
             world.admin.restoreSnapshot(
                     first, world.admin.saveSnapshot(first), restoreFlags(first, Setup.list(world.setups)));
+            world.runFor(5 * SECOND);
+            first.machine.urls = world.newUrls();
+            first.machine.site.setRefusing(true);
+            world.schedule.after(2 * SECOND, () -> first.machine.site.setRefusing(false));
+            world.admin.update(world.admin.idOf(first, first), first.machine.urls.get(0), first);
             world.admin.resize(2);
-            long before = first.life().member.membership().status().appliedIndex();
-            List<String> urls = world.newUrls();
-            world.admin.update(world.admin.idOf(first, first), urls.get(0), first);
-            world.runFor(SECOND / 2);
-            first.machine.urls = urls;
-            world.admin.resize(3);
-            require(
-                    world.setups.get(2).machine.snapshotIndex > before,
-                    "the new member's snapshot has the old address");
         }
     },
 

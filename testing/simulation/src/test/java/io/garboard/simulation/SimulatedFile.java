@@ -9,6 +9,8 @@ import java.util.SplittableRandom;
 /** A file: what a process reads, and what is left of it after a crash. */
 final class SimulatedFile {
 
+    private static final byte[] ZEROS = new byte[4096];
+
     private static final class Write {
         final int position;
         final byte[] bytes;
@@ -26,31 +28,45 @@ final class SimulatedFile {
         }
     }
 
-    /** Grows by doubling: a segment is filled a page at a time. */
+    /** The zeros at the end are not stored: most of a segment is never written. */
     private static final class Bytes {
-        private byte[] array;
+        private byte[] array = {};
         private int size;
 
-        Bytes(byte[] array) {
-            this.array = array;
-            this.size = array.length;
+        void write(int position, byte[] bytes, int length) {
+            if (position < array.length || !isZero(bytes)) {
+                reserve(position + length);
+                System.arraycopy(bytes, 0, array, position, length);
+            }
+            size = Math.max(size, position + length);
         }
 
-        void write(int position, byte[] bytes, int length) {
-            int end = position + length;
+        private void reserve(int end) {
             if (end > array.length) {
                 array = Arrays.copyOf(array, Math.max(end, 2 * array.length));
             }
-            System.arraycopy(bytes, 0, array, position, length);
-            size = Math.max(size, end);
+        }
+
+        void read(ByteBuffer target, int position, int length) {
+            int stored = Math.min(length, Math.max(0, array.length - position));
+            target.put(array, Math.min(position, array.length), stored);
+            for (int left = length - stored; left > 0; left -= ZEROS.length) {
+                target.put(ZEROS, 0, Math.min(left, ZEROS.length));
+            }
         }
 
         byte[] copy(int from, int to) {
-            return Arrays.copyOfRange(array, from, to);
+            return from > array.length ? new byte[to - from] : Arrays.copyOfRange(array, from, to);
+        }
+
+        void set(Bytes other) {
+            array = other.array.clone();
+            size = other.size;
         }
 
         void flip(int at, int bit) {
             if (at < size) {
+                reserve(at + 1);
                 array[at] ^= (byte) bit;
             }
         }
@@ -59,8 +75,8 @@ final class SimulatedFile {
     /** Below this, damage must be noticed: something later on disk says that it had been forced. */
     int provenBytes;
 
-    private Bytes content = new Bytes(new byte[0]);
-    private final Bytes durable = new Bytes(new byte[0]);
+    private final Bytes content = new Bytes();
+    private final Bytes durable = new Bytes();
     private final List<Write> unforced = new ArrayList<>();
     /** Where the last forced write of something other than zeros ends. */
     private int forcedEnd;
@@ -72,7 +88,7 @@ final class SimulatedFile {
     /** What is there from {@code position} on, as far as there is room for it; returns how many bytes. */
     int read(ByteBuffer target, long position) {
         int length = Math.min(target.remaining(), (int) Math.max(0, content.size - position));
-        target.put(content.array, (int) position, length);
+        content.read(target, (int) position, length);
         return length;
     }
 
@@ -83,8 +99,8 @@ final class SimulatedFile {
     /** A durable file with the content that a process would read. */
     SimulatedFile duplicate() {
         SimulatedFile duplicate = new SimulatedFile();
-        duplicate.content.write(0, content.array, content.size);
-        duplicate.durable.write(0, content.array, content.size);
+        duplicate.content.set(content);
+        duplicate.durable.set(content);
         duplicate.provenBytes = provenBytes;
         duplicate.forcedEnd = forcedEnd;
         return duplicate;
@@ -140,7 +156,7 @@ final class SimulatedFile {
             flipUnforced(random);
         }
         unforced.clear();
-        content = new Bytes(durable.copy(0, durable.size));
+        content.set(durable);
     }
 
     private void keepSectors(Write write, SplittableRandom random, int sectorBytes) {
