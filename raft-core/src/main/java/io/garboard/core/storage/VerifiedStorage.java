@@ -87,13 +87,13 @@ public final class VerifiedStorage extends ForwardingStorage {
     public void drop(List<DamagedRow> rows) throws StorageException {
         WriteBatch batch = new WriteBatch();
         rows.forEach(row -> batch.delete(row.table(), row.key().toByteArray()));
-        engine.commit(batch);
+        DirectCommits.commit(engine, batch);
         try (ReadView view = engine.openReadView()) {
             digests = TableDigests.compute(view);
         }
         batch.clear();
         digests.putTo(batch);
-        engine.commit(batch);
+        DirectCommits.commit(engine, batch);
         engine.sync();
     }
 
