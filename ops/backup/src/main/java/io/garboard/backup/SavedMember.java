@@ -7,6 +7,7 @@ import io.garboard.core.service.Answers;
 import io.garboard.core.service.BackupService;
 import io.garboard.core.service.ResponseCallback;
 import io.garboard.etcd.rpc.HashKVResponse;
+import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,6 +15,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
 
@@ -52,6 +54,19 @@ public record SavedMember(BackupService service, long clusterId, Path newHistory
         return lineage().getTimelinesList().stream()
                 .filter(timeline -> !timeline.getRestored() && timeline.getIndex() > 0)
                 .toList();
+    }
+
+    /** The most recently written lineage that has this member's last backup, and so is no abandoned branch. Needs no quorum. */
+    public Optional<BackupHistory> continuationIn(BackupStore store) throws IOException, InterruptedException {
+        List<BackupTimeline> own = ownTimelines();
+        if (own.isEmpty()) {
+            return Optional.empty();
+        }
+        BackupTimeline last = own.get(own.size() - 1);
+        Catalog catalog = Catalog.outline(store);
+        return catalog.heads().stream()
+                .filter(head -> catalog.continued(head.timeline()).includes(last.getId(), last.getIndex()))
+                .findFirst();
     }
 
     /** No backup from before this time is of this state. To the second, as times in names are. */

@@ -89,7 +89,6 @@ public final class ReplicatedState implements StateMachine {
     private final int checkpointRows;
     private long nextCheckpointStepNanos;
     private final ArrayList<PendingChange> changed = new ArrayList<>();
-    private volatile boolean outranWal;
 
     /**
      * @param answerMemory for the answers to commands
@@ -159,18 +158,15 @@ public final class ReplicatedState implements StateMachine {
         }
         // A file that was copied while it was written can mix pages of several commits.
         try (EngineView view = storage.openEngineView()) {
+            if (!view.hasDigests()) {
+                return false;
+            }
             VerifiedStorage.verifyAll(view.view());
         } catch (StorageException e) {
             throw new IOException(e.getMessage(), e);
         }
-        snapshots.keepWal();
-        outranWal = true;
+        snapshots.keepOutrunWal();
         return true;
-    }
-
-    /** Any thread. */
-    public boolean hasOutrunWal() {
-        return outranWal;
     }
 
     @Override

@@ -29,6 +29,7 @@ public record Markers(DataDir dir) {
         CORRUPT(Name.CORRUPT),
         VERIFY(Name.VERIFY),
         REPLACEABLE(Name.REPLACEABLE),
+        OUTRUN(Name.OUTRUN),
         OBSOLETE(Name.OBSOLETE),
         SUPERSEDED(Name.SUPERSEDED),
         FORMING(Name.FORMING);
@@ -109,6 +110,16 @@ public record Markers(DataDir dir) {
         dir.disk().forceDirectory(dir.path(Name.MEMBER));
     }
 
+    /** Whether a kept copy has a WAL that ended before its backend. */
+    public boolean keepsOutrunWal() throws IOException {
+        for (KeptCopy copy : dir.copies()) {
+            if (copy.dir().has(Name.OUTRUN)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /** Whether a kept copy waits for a repair to complete. */
     public boolean hasRepairs() throws IOException {
         return !dir.suffixes(Name.REPAIRS).isEmpty();
@@ -180,23 +191,21 @@ public record Markers(DataDir dir) {
             set(files(), Name.FOUNDED_ALONE, on);
         }
 
-        /** Whether the last start in this place had {@code --force-new-cluster}. False for a copy at another path. */
-        public boolean hadForceFlag() throws IOException {
-            return files().contains(forceMarker());
+        /** Identify the member that has last started here with {@code --force-new-cluster}; none if the last start lacked the flag. */
+        public List<String> forcedBy() throws IOException {
+            return files().suffixes(Name.FORCED.text());
         }
 
-        public void setHadForceFlag(boolean on) throws IOException {
-            if (on) {
-                files().add(forceMarker());
-            } else if (!files().suffixes(Name.FORCED.text()).isEmpty()) {
-                files().removeAll(Name.FORCED.text());
+        public void addForcedBy(List<String> ids) throws IOException {
+            for (String id : ids) {
+                files().add(Name.FORCED.text() + id);
             }
         }
 
-        private String forceMarker() {
-            return Name.FORCED.text()
-                    + Integer.toHexString(
-                            directory.toAbsolutePath().normalize().toString().hashCode());
+        public void clearForcedBy() throws IOException {
+            if (!forcedBy().isEmpty()) {
+                files().removeAll(Name.FORCED.text());
+            }
         }
 
         /** The random id that the WAL shares with its engine; none before its first start. */

@@ -60,6 +60,7 @@ public enum Name {
     CLAIMED(WAL, "claimed-"),
     UNUSED(WAL, "unused"),
     FOUNDED_ALONE(WAL, "founded-alone"),
+    OUTRUN(WAL, "outrun"),
     FORCED(WAL, "forced-"),
     IMPORTED_AT(WAL, "imported-at-"),
     OBSOLETE(WAL, "obsolete"),

@@ -359,11 +359,6 @@ public final class RaftMember implements Member, AutoCloseable {
         return founder.isInDoubt();
     }
 
-    /** Whether this start found the backend ahead of the WAL, and no other voter had the rest. */
-    public boolean mayLackWrites() {
-        return machine.hasOutrunWal();
-    }
-
     /** For tests. */
     MvccStore store() {
         return state.store();

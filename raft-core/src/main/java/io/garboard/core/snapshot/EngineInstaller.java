@@ -101,6 +101,11 @@ public final class EngineInstaller {
         var unused = swap.copyWal(false);
     }
 
+    /** The marker makes every later run report that writes may be missing, until the copy is deleted. */
+    void keepOutrunWal() throws IOException {
+        swap.copyWal(false).markers().set(Markers.Flag.OUTRUN, true);
+    }
+
     /** The member's durable state has everything that it had before any repair. */
     void whole() throws IOException {
         if (repairing) {

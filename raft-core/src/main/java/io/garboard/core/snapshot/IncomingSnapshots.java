@@ -267,6 +267,11 @@ public final class IncomingSnapshots {
         installer.keepWal();
     }
 
+    /** The same for a WAL that ends before the backend. */
+    public void keepOutrunWal() throws IOException {
+        installer.keepOutrunWal();
+    }
+
     /** Whether another voter has the data too. Any thread. */
     public boolean isReplaceable() {
         return installer.isReplaceable();

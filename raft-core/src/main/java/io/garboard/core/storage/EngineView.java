@@ -53,4 +53,9 @@ public final class EngineView implements AutoCloseable {
             }
         }
     }
+
+    /** False for a format 1 engine, whose rows cannot be verified. */
+    public boolean hasDigests() throws StorageException {
+        return TableDigests.read(view()) != null;
+    }
 }

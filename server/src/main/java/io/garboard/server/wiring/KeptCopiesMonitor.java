@@ -29,6 +29,7 @@ public final class KeptCopiesMonitor implements AutoCloseable {
 
     private volatile List<KeptCopy> copies = List.of();
     private volatile long bytes;
+    private volatile boolean keepsOutrunWal;
     private long scans;
 
     KeptCopiesMonitor(DataDir dir) {
@@ -60,6 +61,7 @@ public final class KeptCopiesMonitor implements AutoCloseable {
                     .filter(copy -> reminds || !copies.contains(copy))
                     .forEach(copy -> LOG.warn("data was set aside: {}", copy.describe()));
             copies = found;
+            keepsOutrunWal = dir.markers().keepsOutrunWal();
             bytes = sizeBytes(
                     found.stream().flatMap(copy -> copy.directories().stream()).toList());
             for (Path kept : reminds ? dir.etcdCopies() : List.<Path>of()) {
@@ -71,6 +73,10 @@ public final class KeptCopiesMonitor implements AutoCloseable {
         } catch (IOException | UncheckedIOException | DirectoryIteratorException e) {
             LOG.debug("cannot list the kept copies, which may be being deleted: {}", e.toString());
         }
+    }
+
+    boolean keepsOutrunWal() {
+        return keepsOutrunWal;
     }
 
     void register(MetricsRegistry metrics) {

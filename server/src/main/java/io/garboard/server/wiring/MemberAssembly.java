@@ -116,7 +116,8 @@ public final class MemberAssembly implements ServerAssembly {
                 member,
                 starter.host().startup().flags(),
                 starter.advertisedUrls(),
-                backup.isSavedBy(config.core().name())));
+                backup.isSavedBy(config.core().name()),
+                starter.copies()::keepsOutrunWal));
         ConsoleService console = health.started(member, metrics, backup, encryptionConfig);
         try {
             encryption =

@@ -186,7 +186,14 @@ final class FlagsLife extends ManagedLife implements StoreBackups.Host {
             checks.add(new BackupStoreCheck(
                     writer.task, managed != null, () -> backupAges.writer().getBackupFull()));
         }
-        checks.add(found -> new RecoveryCheck(member, startup.flags(), machine.urls, false).run(found));
+        boolean outran = machine.dir.markers().keepsOutrunWal();
+        checks.add(found -> new RecoveryCheck(
+                        member,
+                        startup.flags(),
+                        machine.urls,
+                        false,
+                        () -> outran && !machine.copies().isEmpty())
+                .run(found));
         PeerCheck peers = new PeerCheck(member, simulation.schedule::nowNanos);
         checks.addAll(List.of(new MemberCheck(machine.name, member, simulation.schedule::nowNanos), peers));
         backupAges = new BackupCheck(this::metric, peers::reports, BackupDriver.CHANGES_EVERY, this::now);

@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 final class Histories {
 
     /** @param forcedOut the members that a forced continuation has left behind */
-    record Id(long clusterId, HistoryOrigin origin, Set<Long> forcedOut) {}
+    record Id(long clusterId, HistoryOrigin origin, Set<Long> forcedOut, boolean ofClone) {}
 
     /** Whether a person has made a second cluster in this round. */
     private boolean isSplitByHand;
@@ -50,7 +50,8 @@ final class Histories {
         return new Id(
                 life.member.header().getClusterId(),
                 life.network.handler.origin(),
-                memberIds.stream().filter(life.member.membership()::isForcedOut).collect(Collectors.toSet()));
+                memberIds.stream().filter(life.member.membership()::isForcedOut).collect(Collectors.toSet()),
+                life.machine.clonedFrom != null);
     }
 
     void acknowledged(ManagedLife life, String key, long revision, long sentNanos) {

@@ -80,6 +80,7 @@ final class ManagedMachine {
         site.wipe();
         identity = null;
         hasServed = false;
+        clonedFrom = null;
         splitOff = false;
     }
 

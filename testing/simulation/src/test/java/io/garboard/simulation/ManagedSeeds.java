@@ -63,6 +63,7 @@ final class ManagedSeeds {
                     String failure = run(seed, traced);
                     if (!failure.isEmpty()) {
                         failed.add(seed);
+                        System.err.println(failure.lines().findFirst().orElseThrow());
                     }
                     if (finished.incrementAndGet() % PROGRESS_SEEDS == 0) {
                         System.err.printf("%d of %d seeds, failed: %s%n", finished.get(), count, failed);

@@ -68,7 +68,7 @@ final class ManagedStore {
     Backups of(ManagedMachine machine) {
         return new Backups() {
             @Override
-            public StoredBackups furthest(long clusterId) {
+            public StoredBackups furthest(long ownRevision) {
                 return StoredBackups.newBuilder().setListed(true).build();
             }
 

@@ -454,6 +454,14 @@ enum Mistake {
         }
     },
 
+    ONLY_MACHINE_CLONED(1, 1, PLAIN) {
+        @Override
+        void make(OperatorSimulation world) throws IOException {
+            world.histories.splitByHand(1);
+            MACHINE_CLONED.make(world);
+        }
+    },
+
     /** The restore names every member, and only one machine comes back. */
     SNAPSHOT_RESTORED_FOR_MISSING_MACHINES(2, 3, PLAIN, SELF_MANAGED, KUBEADM) {
         @Override

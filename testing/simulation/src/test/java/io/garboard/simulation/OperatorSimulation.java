@@ -191,8 +191,10 @@ final class OperatorSimulation extends ManagedWorld {
             install(mistakes[0].size(random));
             for (int round = 0; round < mistakes.length; round++) {
                 make(mistakes[round]);
+                int sparesBefore = spares.size();
                 recover();
                 finishRollout();
+                addStoppedMachines(spares.size() - sparesBefore);
                 int size = round + 1 < mistakes.length ? mistakes[round + 1].size(random) : 1 + random.nextInt(3);
                 if (size != setups.size()) {
                     story += ", resized to " + size;
@@ -207,6 +209,16 @@ final class OperatorSimulation extends ManagedWorld {
         } finally {
             machines.forEach(machine -> machine.die(false));
             delete();
+        }
+    }
+
+    /** The second half of "stop it, and add it again". */
+    private void addStoppedMachines(int count) {
+        int size = Math.min(3, setups.size() + count);
+        if (size > setups.size()) {
+            keepAllWrites();
+            admin.resize(size);
+            recover();
         }
     }
 

@@ -147,9 +147,7 @@ final class StatusOperator {
             case UPDATE_MEMBER -> did(() -> admin.update(id(words), words.group(2), at));
             case PROMOTE_MEMBER -> remedies.atLeader(leader -> admin.promote(id(words), leader));
             case STOP_CLONE ->
-                remedies.named(words.group(1))
-                                .filter(original -> original != at)
-                                .isPresent()
+                world.except(at).stream().anyMatch(other -> other.machine.urls.contains(words.group(1)))
                         && remedies.stop(List.of(at));
             case KEEP_ONE_CLUSTER -> remedies.keepOneCluster();
             case FORCE_NEW_CLUSTER -> remedies.isMajorityLost() && remedies.force(remedies.highestRevision());
@@ -159,7 +157,10 @@ final class StatusOperator {
                             at.forcesNewCluster = false;
                             admin.restart(at);
                         });
-            case RESTART_MEMBER -> did(() -> admin.restart(at));
+            case DELETE_KEPT_WAL ->
+                did(() -> at.machine
+                        .copies()
+                        .forEach(copy -> at.machine.disk.restore(copy.dir().root(), Map.of())));
             case SHORTEN_LIST, EXTEND_LIST -> remedies.listAll();
             case REMOVE_SETTINGS -> remedies.remove(words.group(1).split(" and ", -1));
             case RESTORE_LINEAGE -> remedies.set(words.group(1), world.setups);
@@ -200,7 +201,13 @@ final class StatusOperator {
                         .filter(setup -> !at.get("initial-cluster").contains(setup.machine.name + "="))
                         .toList());
             case DELETE_LIST -> remedies.remove("initial-cluster");
-            case ADD_MEMBER -> remedies.atLeader(leader -> world.admin.join(at, leader));
+            case ADD_MEMBER ->
+                remedies.atLeader(leader -> {
+                    Violation.require(
+                            words.group(1).equals(at.machine.name + " --learner --peer-urls=" + at.machine.urls.get(0)),
+                            "member add is printed with other arguments than kubeadm join uses");
+                    world.admin.join(at, leader);
+                });
             case REPLACE_MEMBER ->
                 remedies.atLeader(leader -> {
                     world.admin.remove(id(words), leader);

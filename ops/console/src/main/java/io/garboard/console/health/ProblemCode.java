@@ -113,7 +113,7 @@ public enum ProblemCode {
             Severity.WARNING,
             0,
             "disaster-recovery.md#a-disk-was-rolled-back",
-            "If a backup or the original directory has later writes, restore that. Otherwise restart the API servers, whose caches may be ahead. Then restart the member, which ends this warning."),
+            "If a backup or the original directory has later writes, restore that. Otherwise restart the API servers, whose caches may be ahead. Then delete the kept WAL, which garboard inspect lists, to end this warning."),
     BACKUP_FAILING(
             Severity.WARNING,
             3,

@@ -10,6 +10,7 @@ import io.garboard.core.member.RaftMember;
 import io.garboard.lifecycle.startup.StartFlags;
 import java.util.Collections;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
@@ -17,8 +18,14 @@ import java.util.function.Consumer;
  *
  * @param advertised empty if the flag has its default, which says nothing about where the member is
  * @param savesBackups whether the backup configuration names this member, which may then stay a learner
+ * @param keepsOutrunWal whether a kept copy has a WAL that ended before its backend
  */
-public record RecoveryCheck(RaftMember member, StartFlags flags, List<String> advertised, boolean savesBackups)
+public record RecoveryCheck(
+        RaftMember member,
+        StartFlags flags,
+        List<String> advertised,
+        boolean savesBackups,
+        BooleanSupplier keepsOutrunWal)
         implements Check {
 
     @Override
@@ -31,12 +38,12 @@ public record RecoveryCheck(RaftMember member, StartFlags flags, List<String> ad
         }
         if (flags.forceNewCluster()) {
             found.accept(leftBehind(
-                    "--force-new-cluster", "It forces no other cluster until the member has started without it."));
+                    "--force-new-cluster", "It is ignored now, but would act again on an older or restored disk."));
         }
         if (flags.dropDamagedRows()) {
             found.accept(leftBehind("--drop-damaged-rows", "Otherwise it drops the next corrupt rows unasked."));
         }
-        if (member.mayLackWrites()) {
+        if (keepsOutrunWal.getAsBoolean()) {
             found.accept(ProblemCode.WRITES_MAY_BE_MISSING.of(
                     flags.name() + " started on a backend that was ahead of its WAL, so later writes may be missing"));
         }
@@ -48,7 +55,7 @@ public record RecoveryCheck(RaftMember member, StartFlags flags, List<String> ad
                         + (flags.forceNewCluster()
                                 ? removal("--force-new-cluster") + ": the flag has acted before, and is ignored. "
                                 : "")
-                        + "Only if a majority is lost for good, stop all members, and start the one with the highest revision once with --force-new-cluster; writes that it lacks are lost. Then add the others with empty data directories.");
+                        + "Only if a majority is lost for good, stop all members, and start the one with the highest revision once with --force-new-cluster; writes that it lacks are lost, unless status then finds them in the backups. Then add the others with empty data directories.");
     }
 
     private Problem leftBehind(String flag, String why) {
@@ -72,17 +79,23 @@ public record RecoveryCheck(RaftMember member, StartFlags flags, List<String> ad
         if (advertised.isEmpty() || !Collections.disjoint(advertised, self.peerUrls())) {
             return;
         }
+        // Peers refuse a clone, but that of a sole voter leads itself.
+        boolean mayBeClone = !self.peerUrls().isEmpty()
+                && (!member.hasLeader() || member.membership().members().size() == 1);
         String urls = String.join(",", advertised);
         String text = flags.name() + " advertises the peer URL " + urls + ", but its data is that of member " + id
                 + " at " + String.join(",", self.peerUrls());
-        found.accept(
-                ProblemCode.PEER_URLS_DIFFER
-                        .of(text)
-                        .withNextStep(
-                                member.hasLeader()
-                                        ? "If the flag is right, run etcdctl member update " + id + " --peer-urls="
-                                                + urls + ". Otherwise correct --initial-advertise-peer-urls."
-                                        : "If " + (self.isStarted() ? self.name() : id)
-                                                + " still runs there, this is a copy of its disk: stop this one, empty its data directory, and add it as a new member. If it has moved, give every member the new peer URLs in --initial-cluster."));
+        found.accept(ProblemCode.PEER_URLS_DIFFER
+                .of(text)
+                .withNextStep((mayBeClone
+                                ? "If another machine still runs this member at "
+                                        + self.peerUrls().get(0)
+                                        + ", this is a copy of its disk: stop this one, move its data aside, and add it as a new member. "
+                                : "")
+                        + (member.hasLeader()
+                                ? "If this is the member's only machine, run etcdctl member update " + id
+                                        + " --peer-urls=" + urls
+                                        + ", or correct --initial-advertise-peer-urls if the member list is right."
+                                : "If it has moved, give every member the new peer URLs in --initial-cluster.")));
     }
 }

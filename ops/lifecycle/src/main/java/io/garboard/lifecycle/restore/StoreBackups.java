@@ -78,11 +78,11 @@ public final class StoreBackups implements Backups {
     private final StartEnvironment environment;
     private final @Nullable BackupStore store;
     private final Duration idle;
-    private final StoreRequest<StoredBackups> furthest;
 
     /** Null until the member runs. */
     private @Nullable SupersededCheck check;
 
+    private @Nullable LaterBackups later;
     private @Nullable Listing listing;
     private ClusterGoal.@Nullable Restore listedFor;
     private long listedNanos;
@@ -100,7 +100,7 @@ public final class StoreBackups implements Backups {
         this.host = host;
         this.environment = environment;
         this.store = store;
-        this.furthest = new StoreRequest<>(environment.background());
+
         this.idle = Collections.min(
                 List.of(changesEvery.multipliedBy(IDLE_INTERVALS).plusSeconds(2), IDLE_MAX));
     }
@@ -109,6 +109,8 @@ public final class StoreBackups implements Backups {
     public void running(SavedMember member, long revision) {
         if (store != null) {
             check = new SupersededCheck(store, member, revision, environment.background());
+            BackupStore listed = store;
+            later = new LaterBackups(() -> member.continuationIn(listed), environment, FURTHEST_WAIT_MILLIS);
         }
     }
 
@@ -165,26 +167,8 @@ public final class StoreBackups implements Backups {
     }
 
     @Override
-    public StoredBackups furthest(long clusterId) {
-        try {
-            return furthest.get(() -> readFurthest(clusterId), FURTHEST_WAIT_MILLIS);
-        } catch (IOException e) {
-            return StoredBackups.newBuilder().setError(ErrorText.of(e)).build();
-        }
-    }
-
-    private StoredBackups readFurthest(long clusterId) throws IOException {
-        StoredBackups.Builder found = StoredBackups.newBuilder().setListed(true);
-        for (BackupHistory head : store == null
-                ? List.<BackupHistory>of()
-                : Catalog.outline(store, file -> {}).heads()) {
-            List<BackupFile> chain = head.newestChain();
-            long revision = chain.isEmpty() ? 0 : chain.get(chain.size() - 1).revision();
-            if (head.last().history().clusterId() == clusterId && revision > found.getRevision()) {
-                found.setRevision(revision).setTimeline(head.timeline());
-            }
-        }
-        return found.build();
+    public StoredBackups furthest(long ownRevision) {
+        return later == null ? StoredBackups.newBuilder().setListed(true).build() : later.get(ownRevision);
     }
 
     /** A file's time may come from a wrong clock, so it only shortens the wait. */

@@ -42,4 +42,8 @@ final class StoreRequest<T> {
             throw new InterruptedIOException();
         }
     }
+
+    boolean isPending() {
+        return request != null;
+    }
 }

@@ -17,7 +17,7 @@ public enum Action {
     DECIDE(
             "Only if their disks are lost, set continue-from: {id: NEW-ID, member: %s} on each remaining member; writes that it lacks are lost"),
     RESTORE_NEWER(
-            "The backups have later writes than any member that is left. Only if the missing disks are lost, set %s"),
+            "The backups have later writes than any member that is left. Only if the missing disks are lost, set %s; writes since the last backup are lost"),
     DELIST(
             "Each needs --self-managed. Only if its disk is lost for good, remove %s from every member's --initial-cluster: the cluster then starts from the newest backup, or empty"),
     LIST_ALL(

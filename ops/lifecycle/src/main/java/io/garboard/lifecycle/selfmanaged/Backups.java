@@ -50,8 +50,8 @@ public interface Backups {
 
     Listing list(ClusterGoal.@Nullable Restore setting);
 
-    /** The furthest lineage of this cluster. Returns within seconds, with an error if the store has not responded. */
-    StoredBackups furthest(long clusterId);
+    /** How far the backups continue the running member's data. Returns within seconds; neither listed nor an error while a response is awaited. */
+    StoredBackups furthest(long ownRevision);
 
     /** Restores beside the member's data, and tries the keys. Leaves a running member the disk space that it needs. */
     StagedRestore stage(ClusterGoal.Restore setting, String backend) throws IOException;

@@ -39,8 +39,6 @@ public final class Reconciler {
     /** Longer than an election. */
     private static final long LEADERLESS_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    private static final long RELIST_NANOS = TimeUnit.MINUTES.toNanos(1);
-
     private final String name;
     private final Supplier<ClusterGoal> goals;
     private final DataDir dir;
@@ -63,7 +61,7 @@ public final class Reconciler {
     private long soughtNanos;
 
     private long leaderSeenNanos;
-    private long listedNanos;
+
     private boolean seekingLeader;
     private boolean reachedMajority;
     private boolean reconciling;
@@ -374,11 +372,7 @@ public final class Reconciler {
         if (heldUp != null && goal.hasPendingRestore(settings.decisions())) {
             return new Waiting(Reason.NO_QUORUM, "this member finds no quorum, and " + heldUp.cause(), heldUp.advice());
         }
-        // A listing can take dozens of requests.
-        if (!ownBackups.getListed() || nanoClock.getAsLong() - listedNanos >= RELIST_NANOS) {
-            ownBackups = backups.furthest(member.clusterId());
-            listedNanos = nanoClock.getAsLong();
-        }
+        ownBackups = backups.furthest(member.revision());
         List<String> findings = new ArrayList<>();
         ClusterGoal all = goal.listsAll() ? goal : goal.withMembers(KnownMembers.of(name, namedMembers()));
         for (ManagedMember other : all.except(name)) {

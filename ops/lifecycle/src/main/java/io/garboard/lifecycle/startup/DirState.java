@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * @param walFromStart whether the WAL still begins with the first entry, and no snapshot is ahead of it
  * @param unused whether the member had no keys when another cluster claimed it
  * @param obsolete whether the member was removed, or its cluster replaced
- * @param hadForceFlag whether the last start had {@code --force-new-cluster}
+ * @param forcedBy empty unless the last start had {@code --force-new-cluster}
  * @param decisions the one-time settings that this data has behind it
  */
 public record DirState(
@@ -50,7 +50,7 @@ public record DirState(
         @Nullable Exclusion exclusion,
         boolean unused,
         boolean obsolete,
-        boolean hadForceFlag,
+        List<String> forcedBy,
         List<String> decisions,
         List<KeptCopy> copies,
         List<Path> etcdCopies) {
@@ -103,7 +103,7 @@ public record DirState(
                 identity == null ? null : dir.markers().wal().exclusion(identity.memberId()),
                 dir.has(Name.UNUSED),
                 dir.has(Name.OBSOLETE),
-                dir.markers().wal().hadForceFlag(),
+                dir.markers().wal().forcedBy(),
                 dir.markers().decisions(),
                 copies,
                 dir.etcdCopies());

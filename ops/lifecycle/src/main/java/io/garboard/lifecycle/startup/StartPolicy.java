@@ -13,9 +13,11 @@ import io.garboard.lifecycle.selfmanaged.ClusterGoal;
 import io.garboard.lifecycle.selfmanaged.Waiting;
 import io.garboard.lifecycle.selfmanaged.Waiting.Reason;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +26,9 @@ import org.jspecify.annotations.Nullable;
  * @param finding null unless this process has tried the data, and failed
  */
 public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags flags) {
+
+    static final String FLAG_IGNORED =
+            "--force-new-cluster is ignored, because the last start had it too: remove it. To force a new cluster again, first start once without it";
 
     /** The next step once {@link #prepare} has none. {@code peers} is null if they have not been asked. */
     public Step decide(@Nullable Peers peers) {
@@ -35,10 +40,7 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
         } else if (goal == null) {
             return unusable() != null
                     ? refuseUnusable()
-                    : start(
-                            flags.forceNewCluster() && !state.hadForceFlag()
-                                    ? new Step.ForceNewCluster()
-                                    : new Step.Start());
+                    : start(flags.forceNewCluster() && !hadForceFlag() ? new Step.ForceNewCluster() : new Step.Start());
         }
         ManagedStatus own = status(goal);
         boolean stopped = own.getState() == ManagedStatus.State.STOPPED;
@@ -53,6 +55,19 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
         boolean mayRun = state.exclusion() == null && !isCorrupt() && !found(Finding.Kind.INCOMPLETE_ENGINE);
         step = new ClusterPolicy(own, String.valueOf(unusable()), mayRun, state.replaceable(), goal, peers).decide();
         return step instanceof Step.Run run ? start(run) : step;
+    }
+
+    /** Whether this member's last start had {@code --force-new-cluster}. */
+    boolean hadForceFlag() {
+        return !Collections.disjoint(state.forcedBy(), ownIds());
+    }
+
+    /** A member that is moved or renamed keeps one of these. A copy has another path, and another name or none. */
+    List<String> ownIds() {
+        return Stream.of(state.dir().wal().toAbsolutePath().normalize().toString(), flags.name())
+                .filter(text -> !text.equals("default"))
+                .map(text -> Integer.toHexString(text.hashCode()))
+                .toList();
     }
 
     /** Another cluster has claimed this member. {@code continue-from} names a member of the one to keep. */
@@ -139,7 +154,8 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
         boolean force = run instanceof Step.ForceNewCluster;
         Exclusion exclusion = state.exclusion();
         if (exclusion != null && !force && flags.goal() == null) {
-            return new Step.Refuse(exclusionText(exclusion), true);
+            return new Step.Refuse(
+                    exclusionText(exclusion) + (flags.forceNewCluster() ? ". " + FLAG_IGNORED : ""), true);
         } else if (exclusion != null && !force) {
             return stop(new Waiting(Reason.UNUSABLE_DATA, "this member has committed entries that its cluster lacks")
                     .then(Action.KEEP_OWN, flags.name())

@@ -83,7 +83,7 @@ public final class Startup {
                 host.lock();
                 locked = true;
             } else if (step == null) {
-                followForceFlag(policy.state());
+                followForceFlag(policy);
                 return policy.backend(false);
             } else {
                 run(step, policy);
@@ -92,22 +92,21 @@ public final class Startup {
     }
 
     /** A forgotten flag would split off this member at each restart, so it acts again only after a start without it. */
-    private void followForceFlag(DirState state) throws IOException {
+    private void followForceFlag(StartPolicy policy) throws IOException {
         if (!flags.forceNewCluster()) {
-            dir.markers().wal().setHadForceFlag(false);
-        } else if (state.hadForceFlag()) {
-            LOG.warn(
-                    "--force-new-cluster is ignored, because the last start had it too: remove it. To force a new cluster again, first start once without it");
-        } else if (!state.hasWal()) {
+            dir.markers().wal().clearForcedBy();
+        } else if (policy.hadForceFlag()) {
+            LOG.warn(StartPolicy.FLAG_IGNORED);
+        } else if (!policy.state().hasWal()) {
             // There is nothing to force, and the cluster that it joins must not be split later.
-            dir.markers().wal().setHadForceFlag(true);
+            dir.markers().wal().addForcedBy(policy().ownIds());
         }
     }
 
     /** The member has started with the last plan, and does not serve yet. */
     public void started() throws IOException {
         if (flags.forceNewCluster()) {
-            dir.markers().wal().setHadForceFlag(true);
+            dir.markers().wal().addForcedBy(policy().ownIds());
         }
     }
 

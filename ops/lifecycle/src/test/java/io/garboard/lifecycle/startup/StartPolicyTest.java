@@ -29,7 +29,7 @@ class StartPolicyTest {
 
     private static final WalIdentity IDENTITY = new WalIdentity(1, 2);
 
-    /** {@code WAL} is a whole WAL, and {@code TAIL} one that was truncated. */
+    /** {@code WAL} is a whole WAL, and {@code TAIL} one that was truncated. {@code d64} is the hash of the member's name. */
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             LOCK                                                      |              | Start
@@ -39,6 +39,7 @@ class StartPolicyTest {
             LOCK storage/x WAL                                        | force        | ForceNewCluster
             LOCK storage/x                                            | managed      | AskPeers
             LOCK storage/x WAL wal/forced-0                           | force        | ForceNewCluster
+            LOCK storage/x WAL wal/forced-d64                         | force        | Start
             LOCK storage/x WAL wal/obsolete                           | managed      | AskPeers
             LOCK storage/x WAL wal/lost-data-2                        |              | Refuse excluded
             LOCK storage/x WAL wal/lost-data-2                        | force        | Refuse excluded
