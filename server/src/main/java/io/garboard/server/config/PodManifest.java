@@ -80,8 +80,16 @@ public record PodManifest(
         ConfigLoader.Parsed parsed = ConfigLoader.parse(arguments, environment);
         FlagValues values =
                 parsed.fromFile() ? parsed.values().mapTexts(text -> onNode(text, mounts)) : parsed.values();
+        List<String> warnings = new ArrayList<>(parsed.warnings());
+        for (String flag : List.of("encryption-config", "backup-config", "cluster-file", "plugin-dir")) {
+            Path file = values.path(flag);
+            if (file != null && !mounts.isEmpty() && mounts.values().stream().noneMatch(file::startsWith)) {
+                warnings.add("--" + flag + " is in no hostPath volume: the node's " + file
+                        + " is checked, which the Pod does not see");
+            }
+        }
         return ConfigLoader.validate(new ConfigLoader.Parsed(
-                parsed.request(), values, parsed.fromFile(), parsed.warnings(), parsed.shownArguments()));
+                parsed.request(), values, parsed.fromFile(), warnings, parsed.shownArguments()));
     }
 
     /** The node's paths by the container's. */

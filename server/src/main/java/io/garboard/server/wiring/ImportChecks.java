@@ -39,11 +39,10 @@ public record ImportChecks(ServerConfig config) {
 
     /** Only a backend knows which options it accepts. */
     private void tryBackend() throws IOException, StorageException {
-        Path scratch = Files.createTempDirectory("garboard-preflight-");
-        try {
-            OfflineRestore.backends(config).open(config.backend(), scratch).close();
-        } finally {
-            dir().disk().deleteTree(scratch);
+        ConfiguredBackends backends = OfflineRestore.backends(config);
+        try (ScratchMember scratch =
+                new ScratchMember(Path.of(System.getProperty("java.io.tmpdir")), backends, warning -> {})) {
+            backends.open(config.backend(), scratch.dir().root()).close();
         }
     }
 

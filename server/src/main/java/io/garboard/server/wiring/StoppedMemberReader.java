@@ -44,7 +44,6 @@ public record StoppedMemberReader(ConfiguredBackends backends) implements Stoppe
             "this is one member of several, and it may lack acknowledged writes: compare the other members";
 
     private static final String REMEDY = ": use another member, a snapshot or the backups";
-    private static final LogPosition NO_ENTRY = new LogPosition(0, 0);
 
     @Override
     public Content read(DataDir source, Path work, boolean lenient, Consumer<String> warnings) throws IOException {
@@ -59,15 +58,24 @@ public record StoppedMemberReader(ConfiguredBackends backends) implements Stoppe
             LogPosition last = lastEntry(original, state, lenient, warnings);
             Membership members;
             boolean isApplied;
+            LogPosition applied;
             try (StateMachineStorage backend =
                             backends.engines(state.backend()).open(scratch.dir().path(Name.STORAGE));
                     ReadView view = backend.openReadView()) {
                 members = ClusterMembership.raftMembership(view);
-                // A member that has just joined has applied all of its empty WAL.
-                isApplied = last == null
-                        ? lenient
-                        : !members.voters().isEmpty()
-                                && AppliedPosition.of(view).index() >= last.index();
+                AppliedPosition position = AppliedPosition.of(view);
+                applied = new LogPosition(position.index(), position.term());
+                // A member that joins, rebuilds or installs a snapshot can have applied its whole WAL, and still lack
+                // data.
+                boolean isWhole = !members.voters().isEmpty()
+                        && !state.rebuilding()
+                        && !state.dir().has(Name.INSTALL);
+                boolean isAhead = last != null && applied.index() > last.index();
+                isApplied = last == null ? lenient : (isWhole || lenient) && (isAhead || applied.equals(last));
+                if (isApplied && isAhead) {
+                    warnings.accept(
+                            "the WAL ends before the backend does, so it is stale or another member's, and the last writes may be missing: check --wal-dir");
+                }
                 if (isApplied) {
                     StoppedMember.save(view, scratch.snapshotFile());
                 }
@@ -76,13 +84,14 @@ public record StoppedMemberReader(ConfiguredBackends backends) implements Stoppe
             if (original.obsolete() || source.has(Name.SUPERSEDED) || original.exclusion() != null) {
                 warnings.accept(
                         "this member's cluster has gone on without it, so it lacks the later writes: compare another member, or the backups");
-            } else if (members.voters().stream().anyMatch(id -> own == null || id != own.memberId())) {
+            } else if (state.replaceable()
+                    || members.voters().stream().anyMatch(id -> own == null || id != own.memberId())) {
                 warnings.accept(ONE_OF_SEVERAL);
             }
             return new Content(
                     isApplied ? SavedState.open(scratch.snapshotFile(), false) : scratch.snapshot(),
-                    members.voters().size(),
-                    Objects.requireNonNullElse(last, NO_ENTRY));
+                    Math.max(members.voters().size(), state.replaceable() ? 2 : 1),
+                    last == null || last.isBefore(applied) ? applied : last);
         } catch (StorageException e) {
             throw new IOException(ErrorText.of(e), e);
         }
@@ -132,7 +141,11 @@ public record StoppedMemberReader(ConfiguredBackends backends) implements Stoppe
 
     private static void copy(DirState state, DataDir target) throws IOException {
         DataDir source = state.dir();
-        if (state.incomplete()) {
+        if (state.content() == DirState.Content.BOTH || state.content() == DirState.Content.OVERWRITTEN_IMPORT) {
+            throw new IOException(
+                    source.root()
+                            + " holds both etcd's and Garboard's data, and either may be the newer: garboard inspect says what to do");
+        } else if (state.incomplete()) {
             throw new IOException(
                     "the member in " + source.root()
                             + " was replacing its data: use another member, a kept copy that garboard inspect lists, or the backups");

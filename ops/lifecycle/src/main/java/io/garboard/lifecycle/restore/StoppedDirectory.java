@@ -14,7 +14,7 @@ public interface StoppedDirectory {
      * The state of a member, which the caller closes.
      *
      * @param voters of the member's cluster; the state may list fewer
-     * @param lastEntry of the WAL; zero if the WAL was ignored
+     * @param lastEntry of the WAL, or of the backend if that is later or the WAL is unreadable
      */
     record Content(SavedState state, int voters, LogPosition lastEntry) {}
 

@@ -32,6 +32,7 @@ class WayBackPageTest {
     private static final String EXPORT_BACKUPS = "export --backup-config";
     private static final String RESTORE = "restore ~/plain.db";
     private static final String START = "ETCD_IMAGE";
+    private static final String CLEAN_UP = "rm -rf ~/plain.db";
 
     @TempDir
     private Path directory;
@@ -95,6 +96,7 @@ class WayBackPageTest {
             assertThat(refused(node, RESTORE)).contains("writes Garboard's format");
             assertThat(refused(node, REHEARSE)).contains("etcd's own programs");
             refused(node, START);
+            refused(node, CLEAN_UP);
             assertThat(manifest).doesNotExist();
             assertThat(node.dataDirectory().resolve("member/storage")).isDirectory();
 
@@ -104,6 +106,9 @@ class WayBackPageTest {
             }
             assertThat(manifest).hasContent("image: etcd");
             assertThat(refused(node, RESTORE)).contains("has not been stopped");
+            Files.delete(manifest);
+            assertThat(refused(node, RESTORE)).contains("may have later writes");
+            assertThat(refused(node, EXPORT)).contains("step 5 has run");
             node.become(ServerKind.ETCD);
             node.start();
             assertThat(get(node)).isEqualTo("current");
@@ -206,7 +211,6 @@ class WayBackPageTest {
                                 members.stream()
                                         .map(each -> each.name() + "=" + each.peerUrl())
                                         .collect(Collectors.joining(",")),
-                        "MANIFEST", home(node).resolve("manifests/etcd.yaml").toString(),
                         "ETCD_IMAGE", "etcd",
                         "ETCDCTL_ENDPOINTS", node.endpoint()));
         Process process = shell.start();

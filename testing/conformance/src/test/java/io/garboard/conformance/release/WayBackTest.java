@@ -137,6 +137,38 @@ class WayBackTest {
         }
     }
 
+    @Test
+    void aStaleWalIsReportedAndAMixedDirectoryIsRefused() throws Exception {
+        try (ServerProcess server = ServerProcess.launch(ServerKind.GARBOARD_LMDB)) {
+            Path member = server.dataDirectory().resolve("member");
+            String data = server.dataDirectory().toString();
+            server.stop();
+            assertThat(new ProcessBuilder("cp", "-r", member.resolve("wal").toString(), directory.toString())
+                            .start()
+                            .waitFor())
+                    .isZero();
+            server.start();
+            new Etcdctl(server.endpoint()).insist("put", "key", "later");
+            server.stop();
+
+            assertThat(Tool.GARBOARD
+                            .run(
+                                    "snapshot",
+                                    "export",
+                                    data,
+                                    directory + "/stale.db",
+                                    "--wal-dir=" + directory.resolve("wal"))
+                            .err())
+                    .contains("writes may be missing");
+
+            Files.copy(directory.resolve("stale.db"), member.resolve("snap/db"));
+            assertThat(Tool.GARBOARD
+                            .run("snapshot", "export", data, directory + "/mixed.db")
+                            .err())
+                    .contains("both etcd's and Garboard's");
+        }
+    }
+
     /** etcd's quota counts the file's size. A size of 0 stands for a mix. */
     @ParameterizedTest
     @ValueSource(ints = {100, 1_400, 2_100, 3_000, 4_200, 8_300, 33_000, 140_000, 0})
