@@ -63,12 +63,9 @@ final class KeyCheck {
         for (BackupHistory history : histories(timeline, started || gaps != seenGaps)) {
             for (BackupFile file : KeySamples.of(history.files())) {
                 try {
-                    check(history, file);
-                } catch (OutageException e) {
-                    if (!(e.getCause() instanceof ArchivedFileException)) {
-                        throw e;
+                    if (!check(history, file)) {
+                        archived++;
                     }
-                    archived++;
                 } catch (UnreadableBackupException e) {
                     if (!(e.getCause() instanceof MissingKeyException)) {
                         // Retention may have deleted it since the listing. One bad file must not stop the check.
@@ -100,17 +97,32 @@ final class KeyCheck {
                 .histories();
     }
 
-    private void check(BackupHistory history, BackupFile file) throws IOException {
+    /** Returns false if the file or its proof is archived. The other is still checked: small proofs often stay readable. */
+    private boolean check(BackupHistory history, BackupFile file) throws IOException {
+        boolean isChecked = true;
         if (store instanceof EncryptedStore) {
             // Unwraps the key of the file.
-            var unused = Evidence.read(store, file, content -> true);
+            isChecked = readUnlessArchived(file, file.name(), content -> true);
         }
         Proof proof = history.keyringOf(file).orElse(null);
         if (proof != null) {
-            var unused = Evidence.read(store, file, proof.name(), keyring -> {
+            isChecked &= readUnlessArchived(file, proof.name(), keyring -> {
                 restorer.unwrap(ByteString.readFrom(keyring));
                 return true;
             });
+        }
+        return isChecked;
+    }
+
+    private boolean readUnlessArchived(BackupFile owner, String name, Evidence.Reader<Boolean> reader)
+            throws IOException {
+        try {
+            return Evidence.read(store, owner, name, reader);
+        } catch (OutageException e) {
+            if (e.getCause() instanceof ArchivedFileException) {
+                return false;
+            }
+            throw e;
         }
     }
 }

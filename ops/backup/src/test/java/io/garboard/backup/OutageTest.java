@@ -225,6 +225,23 @@ class OutageTest implements TestRestore.Restorer {
     }
 
     @Test
+    void anArchivedBackupStillHasItsKeyringChecked() throws Exception {
+        task.tests.step();
+        task.tests.step();
+        run.store.files.keySet().stream()
+                .filter(name -> name.contains("_full_"))
+                .forEach(run.store.archived::add);
+        keyIsGone = true;
+        task.keys.step();
+        assertThat(task.unreadableFiles()).isPositive();
+
+        // An archived proof is no outage either.
+        run.store.archived.addAll(run.store.files.keySet());
+        run.now = run.now.plus(CONFIG.testEvery());
+        task.keys.step();
+    }
+
+    @Test
     void anArchivedNewestBackupFailsTheRestoreAndTheSelfTest() throws Exception {
         RestorePlan plan = newest();
         run.store.archived.add(plan.chain().get(0).name() + ".aes");
