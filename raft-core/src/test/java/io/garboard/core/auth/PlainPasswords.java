@@ -31,7 +31,11 @@ public final class PlainPasswords implements PasswordHasher {
     /** Of a member whose only user is root. */
     public static Authorization on(RowWriter rows) {
         SimpleTokens tokens = new SimpleTokens(1, () -> 0);
-        AuthStore store = new AuthStore(tokens);
+        return on(new AuthStore(tokens), tokens, rows);
+    }
+
+    /** The same over an empty store, for a test that changes it later. */
+    public static Authorization on(AuthStore store, SimpleTokens tokens, RowWriter rows) {
         String root = AuthState.ROOT;
         for (AuthChange.Builder change : List.of(
                 AuthChange.newBuilder()

@@ -5,6 +5,7 @@ import io.garboard.core.auth.AuthConfig;
 import io.garboard.core.auth.AuthInfo;
 import io.garboard.core.auth.AuthState;
 import io.garboard.core.auth.Authorization;
+import io.garboard.core.auth.SignedTokens;
 import io.garboard.core.auth.SimpleTokens;
 import io.garboard.core.command.AuthToken;
 import io.garboard.core.command.Command;
@@ -102,11 +103,21 @@ final class Authenticator {
         boolean hasPassword = user != null && !user.getOptions().getNoPassword();
         byte[] hash = user != null && hasPassword ? user.getPassword().toByteArray() : dummyHash();
         boolean matches = config.passwords().matches(request.getPassword(), hash) && hasPassword;
+        SignedTokens signer = config.signedTokens();
+        // Once for the batch: thousands of signatures would hold up other callers' logins.
+        String signed =
+                matches && signer != null ? signer.sign(new AuthInfo(request.getName(), state.revision())) : null;
         for (Login login : batch.finish()) {
-            if (matches) {
-                login.callback.runOrFail(() -> issueToken(login.context, request, state, login.callback));
-            } else {
+            if (login.context.isEnded()) {
+                login.callback.fail(EtcdError.REQUEST_CANCELED);
+            } else if (!matches) {
                 login.callback.fail(EtcdError.AUTH_FAILED);
+            } else if (signer == null) {
+                login.callback.runOrFail(() -> issueSimpleToken(login.context, request, state, login.callback));
+            } else if (signed == null) {
+                login.callback.fail(EtcdError.CANNOT_SIGN_TOKEN);
+            } else {
+                login.callback.runOrFail(() -> login.callback.succeed(response(signed)));
             }
         }
     }
@@ -124,20 +135,11 @@ final class Authenticator {
      * The password matched in {@code state}. It is checked again if the auth revision changes before the token is
      * applied.
      */
-    private void issueToken(
+    private void issueSimpleToken(
             RequestContext context,
             AuthenticateRequest request,
             AuthState state,
             ResponseCallback<AuthenticateResponse> callback) {
-        if (config.signedTokens() != null) {
-            String token = config.signedTokens().sign(new AuthInfo(request.getName(), state.revision()));
-            if (token == null) {
-                callback.fail(EtcdError.CANNOT_SIGN_TOKEN);
-            } else {
-                callback.succeed(response(token));
-            }
-            return;
-        }
         String letters = letters();
         AuthToken token = AuthToken.newBuilder()
                 .setUser(request.getName())
