@@ -62,7 +62,7 @@ class JsonClientsTest {
     }
 
     @Test
-    void etcd3gwWatchesItsWritesThroughNginx() throws Exception {
+    void etcd3gwWritesThroughNginxAndWatchesDirectly() throws Exception {
         assumeThat(Binaries.isInstalled("nginx") && Files.exists(Path.of("/usr/lib/python3/dist-packages/etcd3gw")))
                 .as("nginx and etcd3gw")
                 .isTrue();
