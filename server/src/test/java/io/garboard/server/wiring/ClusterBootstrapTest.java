@@ -179,4 +179,12 @@ class ClusterBootstrapTest {
         }
         assertThat(second(NOBODY, "new").settings().founders()).hasSize(3);
     }
+
+    @Test
+    void aForgottenForceFlagDoesNotHideALostDisk() throws Exception {
+        assertThat(bootstrap(NOBODY, "--force-new-cluster").settings().founders())
+                .hasSize(1);
+
+        assertThat(directory.resolve("member/wal/founded-alone")).exists();
+    }
 }

@@ -38,7 +38,8 @@ final class Causes {
         Set<String> waiting = new HashSet<>(reporters(ProblemCode.MEMBER_WAITING));
         waiting.addAll(names(
                 member -> member.getRole() == Role.WAITING && member.getId().isEmpty()));
-        findings.removeIf(finding -> isDown(finding, waiting));
+        // It cannot know of callers whose TLS handshake fails, though.
+        findings.removeIf(finding -> isDown(finding, waiting) && kind(finding) != LinkError.Kind.TLS);
         Set<String> answering = names(member -> member.getRole() != Role.UNREACHABLE);
         Set<String> voting = names(member -> member.getRole() != Role.UNREACHABLE
                 && member.getRole() != Role.LEARNER

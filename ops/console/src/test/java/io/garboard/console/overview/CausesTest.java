@@ -109,4 +109,13 @@ class CausesTest {
                 .extracting(Finding::getCode)
                 .containsExactly("member_waiting");
     }
+
+    @Test
+    void aFailedHandshakeWithAWaitingMemberIsShown() {
+        misses("m1", "m3", "TLS");
+        report("m3", "member_waiting", "Not ready", "");
+
+        assertThat(shown(Role.LEADER, Role.FOLLOWER, Role.WAITING))
+                .anyMatch(finding -> finding.getAdvice().contains("certificates"));
+    }
 }

@@ -131,10 +131,13 @@ public record Waiting(Reason reason, String cause, List<Advice> advice) {
         boolean isEarly = newest.hasOwnBackups()
                 && !backups.getListed()
                 && backups.getError().isEmpty();
-        if (isEarly || (!seesAll && peers.tlsFailed())) {
+        boolean restores = backups.getRevision() > newest.getRevision();
+        // A member without data may not have asked every member, so its list could omit one that runs.
+        boolean lacksList = restores && !seesAll && own.getState() != State.RUNNING;
+        if (isEarly || lacksList || !newest.getRestoreId().isEmpty() || (!seesAll && peers.tlsFailed())) {
             return waiting;
         }
-        return backups.getRevision() > newest.getRevision()
+        return restores
                 ? waiting.then(
                         Action.RESTORE_NEWER,
                         (seesAll ? "" : "initial-cluster: " + Action.listOf(seen) + " and ")

@@ -159,7 +159,7 @@ public final class Bootstrap {
                         + " To bootstrap a new cluster instead, first stop every member of the old one.");
             }
         }
-        if (founding.settings().founders().size() == 1 && !rules.forceNew()) {
+        if (founding.settings().founders().size() == 1) {
             wal.setBootstrappedAlone(true);
         }
         return founding;

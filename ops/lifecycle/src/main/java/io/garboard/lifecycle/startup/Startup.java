@@ -150,8 +150,7 @@ public final class Startup {
         WalIdentity identity = policy.state().identity();
         forced = start instanceof Step.ForceNewCluster && identity != null;
 
-        return new Plan(
-                policy.backend(false), rules.withForceNew(forced || (identity == null && rules.forceNew())), identity);
+        return new Plan(policy.backend(false), rules.withForceNew(forced), identity);
     }
 
     /** Runs a step that needs only this machine. */
