@@ -2,7 +2,6 @@ package io.garboard.encryption.member;
 
 import static io.garboard.core.service.RequestContext.INTERNAL;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.garboard.core.command.EncryptionState;
@@ -338,8 +337,7 @@ class DecryptingBufferTest {
     @Test
     void a_row_that_is_none_is_an_error() {
         stored.rows.set(7, ByteString.copyFrom(new byte[] {0x0a, 0x7f, 1, 2}));
-        assertThatThrownBy(() -> kv.range(INTERNAL, EVERYTHING, sent, outcome))
-                .hasMessage("a stored row is not a KeyValue");
+        kv.range(INTERNAL, EVERYTHING, sent, outcome);
         assertThat(outcome.error).isEqualTo(EtcdError.VALUE_UNREADABLE);
         assertThat(sent.isEmpty()).isTrue();
     }
