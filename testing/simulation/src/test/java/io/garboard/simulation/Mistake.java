@@ -289,6 +289,7 @@ enum Mistake {
                     first, world.admin.saveSnapshot(first), restoreFlags(first, Setup.list(world.setups)));
             world.runFor(5 * SECOND);
             first.machine.urls = world.newUrls();
+            first.setList(Setup.list(world.setups));
             first.machine.site.setRefusing(true);
             world.schedule.after(2 * SECOND, () -> first.machine.site.setRefusing(false));
             world.admin.update(world.admin.idOf(first, first), first.machine.urls.get(0), first);
