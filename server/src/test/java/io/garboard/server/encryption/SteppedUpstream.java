@@ -26,6 +26,7 @@ import io.garboard.etcd.wire.PutResponse;
 import io.garboard.etcd.wire.RangeResponse;
 import io.garboard.etcdproxy.encryption.ProxyKeys;
 import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
@@ -76,6 +77,9 @@ final class SteppedUpstream {
     private <T> T blocking(Class<T> type, T service, Runnable step) {
         return type.cast(
                 Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (self, method, arguments) -> {
+                    if (method.isDefault()) {
+                        return InvocationHandler.invokeDefault(self, method, arguments);
+                    }
                     ResponseCallback<Object> callback = (ResponseCallback<Object>) arguments[2];
                     boolean writes =
                             !(arguments[1] instanceof RangeRequest || arguments[1] instanceof LeaseKeepAliveRequest);
