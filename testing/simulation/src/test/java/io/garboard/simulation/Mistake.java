@@ -127,7 +127,9 @@ enum Mistake {
         void make(OperatorSimulation world) {
             Setup setup = world.any();
             setup.machine.hasWrongCa = true;
-            if (world.random.nextBoolean()) {
+            // A documented limit: such a member cannot tell a lost disk from a first start.
+            boolean wouldBootstrap = setup.kind == PLAIN && !setup.initialCluster.contains(",");
+            if (world.random.nextBoolean() || wouldBootstrap) {
                 world.admin.restart(setup);
             } else {
                 world.admin.empty(setup);
