@@ -39,7 +39,7 @@ final class OperatorSimulation extends ManagedWorld {
     /** From so many seeds on, even the rarest advice must have been followed. */
     private static final int SEEDS_FOR_ALL_ADVICE = 2_000;
 
-    private static final int STEPS_MAX = 8;
+    private static final int STEPS_MAX = 6;
 
     /** Longer than a replacement's backoff and a warning's grace period. */
     private static final long HEALTHY_WITHIN = 600 * SECOND;

@@ -9,6 +9,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code bin/simulate --operator} runs many more seeds. */
 class OperatorSimulationTest {
@@ -135,6 +136,16 @@ class OperatorSimulationTest {
         simulation.forgetsFlag = true;
         simulation.run(Mistake.FORCE_FLAG_LEFT_BEHIND, Mistake.ONLY_THE_OLDEST_MACHINE_IS_LEFT);
         assertThat(simulation.counts).containsEntry("continuations", 2);
+    }
+
+    /** In these seeds, one of two plain members restarts with another CA, so neither has a quorum. */
+    @ParameterizedTest
+    @ValueSource(longs = {4821, 4919})
+    void aWrongCaIsNoReasonToForceANewCluster(long seed) {
+        OperatorSimulation simulation = new OperatorSimulation(seed, null);
+        simulation.run();
+
+        assertThat(simulation.counts).containsKey("WRONG_CA").doesNotContainKey("followed: FORCE_NEW_CLUSTER");
     }
 
     @Test

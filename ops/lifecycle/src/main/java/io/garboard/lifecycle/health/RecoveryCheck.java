@@ -1,10 +1,12 @@
 package io.garboard.lifecycle.health;
 
 import io.garboard.console.health.Check;
+import io.garboard.console.health.LinkAdvice;
 import io.garboard.console.health.MemberCheck;
 import io.garboard.console.health.Problem;
 import io.garboard.console.health.ProblemCode;
 import io.garboard.core.cluster.ClusterMember;
+import io.garboard.core.cluster.LinkError;
 import io.garboard.core.member.MembershipControl;
 import io.garboard.core.member.RaftMember;
 import io.garboard.lifecycle.startup.StartFlags;
@@ -50,6 +52,11 @@ public record RecoveryCheck(
     }
 
     private Problem noQuorum() {
+        // A peer that fails the TLS handshake is running, so a forced cluster could be a second one.
+        if (member.metrics().linkErrors().values().stream().anyMatch(link -> link.kind() == LinkError.Kind.TLS)) {
+            return MemberCheck.NO_LEADER.withNextStep("Another member is running, but the TLS handshake with it fails. "
+                    + LinkAdvice.forRunningMember(LinkError.Kind.TLS));
+        }
         return MemberCheck.NO_LEADER.withNextStep(
                 "Run garboard status on the other members first: they may be serving. Start the missing members with their disks, and check the network between them. "
                         + (flags.forceNewCluster()
