@@ -5,21 +5,22 @@ import java.time.Duration;
 /**
  * How often the apply loop commits rows and deletes compacted ones, between batches.
  *
- * @param commitInterval once they have waited so long, pending rows go down to the engine ({@code
- *     --backend-batch-interval})
+ * @param commitInterval the longest that pending rows wait for a backend commit ({@code --backend-batch-interval})
+ * @param commitsEarly whether metadata and larger batches skip that interval; false if the flag sets it
  * @param compactionRows rows that one step of a compaction looks at ({@code --compaction-batch-limit})
  * @param compactionPause rest between two steps ({@code --compaction-sleep-interval})
  * @param checkpointRows how many new rows are worth a checkpoint of the key index
  */
-public record ApplyConfig(Duration commitInterval, int compactionRows, Duration compactionPause, int checkpointRows) {
+public record ApplyConfig(
+        Duration commitInterval,
+        boolean commitsEarly,
+        int compactionRows,
+        Duration compactionPause,
+        int checkpointRows) {
 
-    /** etcd's 100 ms, 1000 rows, which take about a millisecond, and 10 ms of rest. */
-    public static final ApplyConfig DEFAULT = new ApplyConfig(Duration.ofMillis(100), 1000, Duration.ofMillis(10));
-
-    /** Checkpoints once startup would need about half a second for the new rows. */
-    public ApplyConfig(Duration commitInterval, int compactionRows, Duration compactionPause) {
-        this(commitInterval, compactionRows, compactionPause, 100_000);
-    }
+    /** Compacts at etcd's pace, and checkpoints once startup would need about half a second for the new rows. */
+    public static final ApplyConfig DEFAULT =
+            new ApplyConfig(Duration.ofSeconds(5), true, 1000, Duration.ofMillis(10), 100_000);
 
     public ApplyConfig {
         if (commitInterval.isNegative() || commitInterval.isZero()) {

@@ -2,50 +2,78 @@ package io.garboard.core.apply;
 
 import io.garboard.core.storage.BufferedStorage;
 import io.garboard.spi.storage.StorageException;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Lets pending rows go down to the engine once the oldest of them has waited for the commit interval, or when they are too
- * many to wait for that. Only a compaction commits sooner: each commit forces the engine's file, and a force of the log that comes meanwhile
- * queues behind it.
+ * Decides when pending rows are committed to the backend. The WAL already holds them, and each commit rewrites the top of the
+ * backend's trees, so commits are rare. Rows are committed:
+ *
+ * <ul>
+ *   <li>at once, when the live batch is full;
+ *   <li>when the oldest has waited for the commit interval;
+ *   <li>within 100 ms, when a reader of the backend has requested it;
+ *   <li>within 100 ms, with {@link ApplyConfig#commitsEarly}, when they reach {@link #EARLY_BYTES} or include metadata.
+ *       Startup reads the members and the encryption state from the backend before it replays the WAL.
+ * </ul>
  *
  * <p>Confined to the apply loop.
  */
 final class EngineCommitTimer {
+    /** A concurrent WAL fsync waits for the pages of a commit, so a larger one would raise the write latency. */
+    static final int EARLY_BYTES = 256 << 10;
+
+    private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final BufferedStorage storage;
     private final LongSupplier nanoClock;
     private final long intervalNanos;
-    /** No row is pending that was written before this. */
+    private final long checkNanos;
+    private final boolean commitsEarly;
+
+    /** No row of the live batch is older than this. */
     private long pendingSinceNanos;
 
-    EngineCommitTimer(BufferedStorage storage, LongSupplier nanoClock, long intervalNanos) {
+    private long nextCheckNanos;
+
+    EngineCommitTimer(BufferedStorage storage, LongSupplier nanoClock, ApplyConfig config) {
         this.storage = storage;
         this.nanoClock = nanoClock;
-        this.intervalNanos = intervalNanos;
-        this.pendingSinceNanos = nanoClock.getAsLong();
+        this.intervalNanos = config.commitInterval().toNanos();
+        this.checkNanos = Math.min(CHECK_NANOS, intervalNanos);
+        this.commitsEarly = config.commitsEarly();
+        restart(nanoClock.getAsLong());
     }
 
-    /** Commits if there are too many pending rows. */
     void commitIfFull() throws StorageException {
         if (storage.rotateIfFull()) {
-            pendingSinceNanos = nanoClock.getAsLong();
+            restart(nanoClock.getAsLong());
         }
     }
 
-    /** Commits if it is time to, unless the engine is still busy with the last commit; returns when to look again. */
+    /** Commits if that is due and the backend has finished the last commit. Returns the nanoseconds until the next check. */
     long commitIfDue() throws StorageException {
         long nowNanos = nanoClock.getAsLong();
         if (!storage.isDirty()) {
-            pendingSinceNanos = nowNanos;
-            return intervalNanos;
+            restart(nowNanos);
+        } else if (nowNanos - nextCheckNanos >= 0) {
+            long remainingNanos = intervalNanos - (nowNanos - pendingSinceNanos);
+            if ((remainingNanos <= 0 || isDueEarly()) && storage.rotateIfIdle()) {
+                restart(nowNanos);
+            } else {
+                nextCheckNanos = nowNanos + (remainingNanos > 0 ? Math.min(remainingNanos, checkNanos) : checkNanos);
+            }
         }
-        long restNanos = pendingSinceNanos + intervalNanos - nowNanos;
-        if (restNanos > 0) {
-            return restNanos;
-        }
-        storage.rotateIfIdle();
+        return nextCheckNanos - nowNanos;
+    }
+
+    private boolean isDueEarly() {
+        return storage.isCommitRequested()
+                || (commitsEarly && (storage.pendingBytes() >= EARLY_BYTES || storage.hasPendingMetadata()));
+    }
+
+    private void restart(long nowNanos) {
         pendingSinceNanos = nowNanos;
-        return intervalNanos;
+        nextCheckNanos = nowNanos + checkNanos;
     }
 }

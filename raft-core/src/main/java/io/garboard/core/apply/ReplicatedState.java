@@ -114,8 +114,7 @@ public final class ReplicatedState implements StateMachine {
         this.answers = new BatchAnswers(answerMemory, nanoClock);
         this.durations = durations;
         this.compactions = new ScheduledCompactions(store, storage, nanoClock, config, durations.observer);
-        this.commitTimer = new EngineCommitTimer(
-                storage, nanoClock, config.commitInterval().toNanos());
+        this.commitTimer = new EngineCommitTimer(storage, nanoClock, config);
         this.checkpointRows = config.checkpointRows();
         this.nextCheckpointStepNanos = nanoClock.getAsLong();
         this.snapshots = snapshots;

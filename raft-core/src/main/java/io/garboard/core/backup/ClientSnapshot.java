@@ -56,7 +56,7 @@ final class ClientSnapshot implements SnapshotStream {
     private static final long REST_NANOS_AN_ENTRY = TimeUnit.MILLISECONDS.toNanos(1);
 
     private static final long REST_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(5);
-    /** Rows reach the engine within a tenth of a second. */
+    /** How often to check whether the requested commit is done. */
     private static final long LOOK_AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
     /** Whoever takes nothing for so long is not going to; and what a view shows, the engine cannot use again. */
     private static final int IDLE_SECONDS_MAX = 600;
@@ -280,6 +280,7 @@ final class ClientSnapshot implements SnapshotStream {
     /** Returns whether the engine has everything that the snapshot must include. */
     private boolean open() throws StorageException {
         if (storage.committed().index() < firstIndex && !isClosed()) {
+            storage.requestCommit(firstIndex);
             return false;
         }
         EngineView opened = storage.openEngineView();

@@ -42,7 +42,7 @@ public final class OutgoingSnapshots implements SnapshotSender {
 
     private static final String PREFIX = "spool-";
     private static final String SUFFIX = ".snap";
-    /** Rows reach the engine within a tenth of a second; until then the view may not include the entry that is needed. */
+    /** How often to check whether the requested commit is done. */
     private static final long LOOK_AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private static final int LOOKS_MAX = 200;
@@ -174,6 +174,7 @@ public final class OutgoingSnapshots implements SnapshotSender {
     private @Nullable StoredSnapshot write(long atLeastIndex) throws IOException, StorageException, AbortedException {
         try (EngineView view = storage.openEngineView()) {
             if (view.applied().index() < Math.max(1, atLeastIndex)) {
+                storage.requestCommit(Math.max(1, atLeastIndex));
                 return null;
             }
             long neededBytes = SnapshotSpace.toSend(storage.usedBytes());

@@ -7,6 +7,7 @@ import io.garboard.spi.storage.StorageSize;
 import io.garboard.spi.storage.Table;
 import io.garboard.spi.storage.WriteBatch;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -21,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * any thread (the last: one at a time). Commits run on the {@link EngineCommitLoop}.
  *
  * <h2>When rows go down</h2>
- * The caller calls {@link #rotateIfFull} after every batch of commands and {@link #rotateIfIdle} when a row has waited for
- * 100 ms. When {@link BufferLimits#frozenMax} batches of rows wait already, there is no {@link #hasRoom} until the engine
+ * The caller calls {@link #rotateIfFull} after every batch of commands and {@link #rotateIfIdle} when a commit
+ * is due. When {@link BufferLimits#frozenMax} batches of rows wait already, there is no {@link #hasRoom} until the engine
  * has taken one: that is the back-pressure which bounds the memory of pending rows. Nothing here waits for the engine,
  * which may be full.
  */
@@ -31,6 +32,7 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
     private final EngineLock engineLock;
     private final EngineCommitLoop commits;
     private final PendingRows pending;
+    private final AtomicLong requestedIndex = new AtomicLong();
     private volatile long durableIndex;
     private volatile long walIndex = Long.MAX_VALUE;
     /** Raised when another engine is put in place: what was to be committed to the old one is not any more. */
@@ -74,6 +76,20 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
     /** The last entry whose rows the engine has. Any thread. */
     public AppliedPosition committed() {
         return pending.committed();
+    }
+
+    /** Asks the apply loop to commit the entries up to {@code index} without waiting for the commit interval. Any thread. */
+    public void requestCommit(long index) {
+        requestedIndex.accumulateAndGet(index, Math::max);
+    }
+
+    public boolean isCommitRequested() {
+        return requestedIndex.get() > pending.committed().index();
+    }
+
+    /** Whether the live batch changes anything but keys and leases. Apply loop. */
+    public boolean hasPendingMetadata() {
+        return pending.hasLiveMetadata();
     }
 
     /** The last entry whose rows survive a crash of the machine: the log is needed only after it. Any thread. */
@@ -123,11 +139,13 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
         return full;
     }
 
-    /** Freezes the live batch if it holds anything and the engine has nothing to do. */
-    public void rotateIfIdle() throws StorageException {
-        if (pending.isOnlyLive() && isDirty()) {
+    /** Freezes the live batch if it holds anything and the engine is idle; returns whether it did. */
+    public boolean rotateIfIdle() throws StorageException {
+        boolean rotates = pending.isOnlyLive() && isDirty();
+        if (rotates) {
             rotate();
         }
+        return rotates;
     }
 
     /**

@@ -72,6 +72,10 @@ final class PendingRows {
         return live.deletions < 2 * (live.rows - live.deletions);
     }
 
+    boolean hasLiveMetadata() {
+        return live.hasMetadata;
+    }
+
     /** Whether the engine has every frozen batch. */
     boolean isOnlyLive() {
         return batches.length == 1;
@@ -192,6 +196,7 @@ final class PendingRows {
         AppliedPosition applied;
         private int rows;
         private int deletions;
+        private boolean hasMetadata;
         /** Written by the apply loop alone, read by any thread. */
         private volatile long sizeBytes;
         /** The size of the engine's rows; set when this becomes the oldest batch. */
@@ -214,16 +219,17 @@ final class PendingRows {
                 // An empty array that is not the mark: a fresh one, since the caller's could be shared.
                 maps.get(table.id()).put(key, value.length == 0 ? new byte[0] : value);
             }
-            grow(key.length + (long) value.length);
+            grow(table, key.length + (long) value.length);
         }
 
         void delete(Table table, byte[] key) {
             maps.get(table.id()).put(key, DELETED);
             deletions++;
-            grow(key.length);
+            grow(table, key.length);
         }
 
-        private void grow(long bytes) {
+        private void grow(Table table, long bytes) {
+            hasMetadata |= table.id() != Tables.KEY.id() && table.id() != Tables.LEASE.id();
             rows++;
             long grown = sizeBytes + bytes;
             sizeBytes = grown;

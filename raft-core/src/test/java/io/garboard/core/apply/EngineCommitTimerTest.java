@@ -10,6 +10,9 @@ import io.garboard.core.storage.InMemoryStorage;
 import io.garboard.core.storage.StorageFaultListener;
 import io.garboard.core.storage.Tables;
 import io.garboard.core.task.SteppedThreads;
+import io.garboard.spi.storage.Table;
+import java.time.Duration;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 class EngineCommitTimerTest {
@@ -17,13 +20,13 @@ class EngineCommitTimerTest {
     private static final long INTERVAL = 100;
 
     private final SteppedThreads threads = new SteppedThreads();
-    private final InMemoryStorage engine = new InMemoryStorage();
+    private InMemoryStorage engine = new InMemoryStorage();
     private long now = 1000;
 
     @Test
     void rowsGoDownWhenTheOldestHasWaitedForTheInterval() throws Exception {
         BufferedStorage storage = storage(BufferLimits.DEFAULT);
-        EngineCommitTimer timer = new EngineCommitTimer(storage, () -> now, INTERVAL);
+        EngineCommitTimer timer = new EngineCommitTimer(storage, () -> now, fixed(Duration.ofNanos(INTERVAL)));
         long position = 0;
         for (int round = 0; round < 3; round++) {
             int commits = engine.commits();
@@ -48,7 +51,7 @@ class EngineCommitTimerTest {
     @Test
     void whatComesAfterTooManyRowsHasTheIntervalToItself() throws Exception {
         BufferedStorage storage = storage(new BufferLimits(10, 1 << 20, 2));
-        EngineCommitTimer timer = new EngineCommitTimer(storage, () -> now, INTERVAL);
+        EngineCommitTimer timer = new EngineCommitTimer(storage, () -> now, fixed(Duration.ofNanos(INTERVAL)));
         now += INTERVAL - 20;
         for (byte row = 0; row < 10; row++) {
             timer.commitIfFull();
@@ -70,6 +73,87 @@ class EngineCommitTimerTest {
         threads.runAll();
         assertThat(engine.commits()).isEqualTo(2);
         storage.close();
+    }
+
+    @Test
+    void keysAndLeasesWaitForFiveSeconds() throws Exception {
+        assertThat(delay(ApplyConfig.DEFAULT, storage -> {
+                    storage.put(Tables.KEY, new byte[1], new byte[EngineCommitTimer.EARLY_BYTES - 10]);
+                    storage.delete(Tables.LEASE, new byte[8]);
+                }))
+                .hasSeconds(5);
+    }
+
+    @Test
+    void aLargeBatchIsCommittedEarly() throws Exception {
+        assertThat(delay(
+                        ApplyConfig.DEFAULT,
+                        storage -> storage.put(Tables.KEY, new byte[1], new byte[EngineCommitTimer.EARLY_BYTES])))
+                .hasMillis(100);
+    }
+
+    @Test
+    void metadataIsCommittedEarly() throws Exception {
+        for (Table table : Tables.ALL) {
+            if (!table.equals(Tables.KEY) && !table.equals(Tables.LEASE)) {
+                assertThat(delay(ApplyConfig.DEFAULT, storage -> storage.put(table, new byte[1], new byte[1])))
+                        .hasMillis(100);
+                assertThat(delay(ApplyConfig.DEFAULT, storage -> storage.delete(table, new byte[1])))
+                        .hasMillis(100);
+            }
+        }
+    }
+
+    @Test
+    void anExplicitIntervalHoldsForAnyRows() throws Exception {
+        for (long millis : new long[] {10, 100, 150, 60_000}) {
+            assertThat(delay(
+                            fixed(Duration.ofMillis(millis)),
+                            storage -> storage.put(Tables.META, new byte[1], new byte[1 << 20])))
+                    .hasMillis(millis);
+        }
+    }
+
+    @Test
+    void aRequestSkipsTheInterval() throws Exception {
+        assertThat(delay(fixed(Duration.ofHours(1)), storage -> storage.requestCommit(1)))
+                .hasMillis(100);
+    }
+
+    @Test
+    void aCommitThatFindsTheBackendBusyDoesNotWaitForAnotherInterval() throws Exception {
+        try (BufferedStorage storage = storage(BufferLimits.DEFAULT)) {
+            EngineCommitTimer timer = new EngineCommitTimer(storage, () -> now, ApplyConfig.DEFAULT);
+            storage.rotate();
+            storage.applied(1, 1);
+            now += ApplyConfig.DEFAULT.commitInterval().toNanos();
+            assertThat(awaitCommit(storage, timer)).hasMillis(100);
+        }
+    }
+
+    private static ApplyConfig fixed(Duration interval) {
+        return new ApplyConfig(interval, false, 1, Duration.ZERO, 1);
+    }
+
+    private Duration delay(ApplyConfig config, Consumer<BufferedStorage> firstEntry) throws Exception {
+        engine = new InMemoryStorage();
+        try (BufferedStorage storage = storage(BufferLimits.DEFAULT)) {
+            EngineCommitTimer timer = new EngineCommitTimer(storage, () -> now, config);
+            firstEntry.accept(storage);
+            storage.applied(1, 1);
+            return awaitCommit(storage, timer);
+        }
+    }
+
+    private Duration awaitCommit(BufferedStorage storage, EngineCommitTimer timer) throws Exception {
+        long start = now;
+        long wait = 0;
+        while (storage.committed().index() == 0) {
+            now += wait;
+            wait = timer.commitIfDue();
+            threads.runAll();
+        }
+        return Duration.ofNanos(now - start);
     }
 
     private BufferedStorage storage(BufferLimits limits) throws Exception {

@@ -92,8 +92,10 @@ public final class CoreFlags {
                 BufferLimits.DEFAULT.frozenMax());
         this.pace = new ApplyConfig(
                 durationOr(flags, "backend-batch-interval", ApplyConfig.DEFAULT.commitInterval()),
+                durationOr(flags, "backend-batch-interval", Duration.ZERO).isZero(),
                 numberOr(flags, "compaction-batch-limit", ApplyConfig.DEFAULT.compactionRows()),
-                durationOr(flags, "compaction-sleep-interval", ApplyConfig.DEFAULT.compactionPause()));
+                durationOr(flags, "compaction-sleep-interval", ApplyConfig.DEFAULT.compactionPause()),
+                ApplyConfig.DEFAULT.checkpointRows());
         this.compaction = compaction(flags.string("auto-compaction-mode"), flags.string("auto-compaction-retention"));
         this.space = SpaceFlags.read(flags);
         this.auth = AuthFlags.read(flags, warnings);

@@ -314,7 +314,11 @@ public final class ServerFlags {
                 "Defragment automatically when much of the database file is unused, one member at a time.");
         flag("backend-bbolt-freelist-type", STRING, "map", "bbolt freelist type.")
                 .hasNoEffect("there is no bbolt here; see --backend");
-        flag("backend-batch-interval", DURATION, "0s", "Maximum delay of a backend commit; 0 means 100ms.");
+        flag(
+                "backend-batch-interval",
+                DURATION,
+                "0s",
+                "Maximum delay of a backend commit; 0 means 5s, or 100ms once 256 KiB are pending.");
         flag("backend-batch-limit", INT, "0", "Maximum operations per backend commit; 0 means 10000.");
         flag("max-txn-ops", UINT, "128", "Maximum operations per transaction.");
         flag("max-request-bytes", UINT, "1572864", "Maximum request size.");

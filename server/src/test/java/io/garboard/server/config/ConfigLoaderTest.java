@@ -124,7 +124,14 @@ class ConfigLoaderTest {
     }
 
     @Test
-    void theDefaultsOfTheCoreAreEtcdsToo() throws Exception {
+    void anExplicitBatchIntervalTurnsEarlyCommitsOff() throws Exception {
+        assertThat(member(load("--backend-batch-interval=5s")).pace().commitsEarly())
+                .isFalse();
+        assertThat(member(load("--backend-batch-interval=0")).pace()).isEqualTo(ApplyConfig.DEFAULT);
+    }
+
+    @Test
+    void theDefaultsOfTheCoreAreEtcdsExceptForTheCommitInterval() throws Exception {
         ServerConfig config = load();
         MemberConfig member = member(config);
         assertThat(member.name()).isEqualTo("default");
@@ -144,7 +151,8 @@ class ConfigLoaderTest {
         assertThat(member.watch().progressInterval()).isEqualTo(Duration.ofMinutes(10));
         assertThat(member.watch().fragmentBytes()).isEqualTo(1_572_864 + 512 * 1024);
         assertThat(member.buffer().rowsMax()).isEqualTo(10_000);
-        assertThat(member.pace()).isEqualTo(new ApplyConfig(Duration.ofMillis(100), 1000, Duration.ofMillis(10)));
+        assertThat(member.pace())
+                .isEqualTo(new ApplyConfig(Duration.ofSeconds(5), true, 1000, Duration.ofMillis(10), 100_000));
         assertThat(config.core().storage(Path.of("engine")))
                 .isEqualTo(new StorageConfig(Path.of("engine"), Tables.ALL, 2L << 30, Map.of()));
     }

@@ -40,6 +40,7 @@ final class MemberSettings {
     private final String padding;
     private final boolean hostileValues;
     private final int checkpointRows;
+    private final Duration commitInterval;
 
     MemberSettings(Setting setting, SplittableRandom random) {
         for (long id = 1; id <= setting.voters(); id++) {
@@ -62,6 +63,7 @@ final class MemberSettings {
         this.logBytesMax = longLog || random.nextInt(4) == 0 ? 1L << 40 : 4096;
         this.log =
                 longLog ? new WalOptions(16 << 10, 8 << 10, 4 << 10, true) : new WalOptions(4096, 4096, 4 << 10, true);
+        this.commitInterval = random.nextBoolean() ? ApplyConfig.DEFAULT.commitInterval() : Duration.ofMillis(100);
     }
 
     private static String url(long id) {
@@ -147,7 +149,7 @@ final class MemberSettings {
                 LessorConfig.of(ELECTION_MILLIS),
                 watch,
                 new BufferLimits(50, 1L << 20, 2),
-                new ApplyConfig(Duration.ofMillis(100), 20, Duration.ofMillis(5), checkpointRows),
+                new ApplyConfig(commitInterval, true, 20, Duration.ofMillis(5), checkpointRows),
                 SpaceConfig.DEFAULT,
                 PlainPasswords.CONFIG);
     }

@@ -128,6 +128,7 @@ public final class Purge {
             compactedAtIndex = node.status().commitIndex();
         }
         BufferedStorage storage = state.storage();
+        storage.requestCommit(compactedAtIndex + 1);
         return compactedAtIndex >= 0
                 && (storage.pendingBytes() == 0 || storage.committed().index() > compactedAtIndex);
     }
@@ -135,6 +136,7 @@ public final class Purge {
     private void purgeWal(long index) {
         node.purgeWal(index);
         BufferedStorage storage = state.storage();
+        storage.requestCommit(index);
         if (sync.isDone() && storage.committed().index() > storage.durableIndex()) {
             sync = storage.sync().thenRun(() -> node.purgeWal(index));
         }
