@@ -20,6 +20,7 @@ final class CoreSimulation {
 
     private static final int IDS = 5;
     private static final int QUEUED_MESSAGES_MAX = 300;
+    private static final int STALE_STEPS = 500;
 
     private final SplittableRandom random;
     private final Map<Long, CoreDriver> members = new TreeMap<>();
@@ -29,6 +30,7 @@ final class CoreSimulation {
     private final List<Message> network = new ArrayList<>();
     private final List<Snapshot> snapshots = new ArrayList<>();
     private final Set<List<Long>> cutLinks = new HashSet<>();
+    private @Nullable StaleLeaderFault stale;
 
     private final Map<Long, Long> leaderOfTerm = new HashMap<>();
     private final List<Entry> committed = new ArrayList<>();
@@ -63,7 +65,7 @@ final class CoreSimulation {
     }
 
     private void post(Message message) {
-        if (!cutLinks.contains(List.of(message.from(), message.to()))) {
+        if (!cutLinks.contains(List.of(message.from(), message.to())) && (stale == null || !stale.drops(message))) {
             network.add(message);
         }
         if (network.size() > QUEUED_MESSAGES_MAX) {
@@ -111,6 +113,77 @@ final class CoreSimulation {
             anyMember().core().unreachable(1 + random.nextInt(IDS));
         } else if (!network.isEmpty()) {
             network.remove(random.nextInt(network.size()));
+        }
+        check();
+    }
+
+    /** Changes the membership, then has the leader replaced without its knowledge, while all members read. */
+    void replaceLeaderUnnoticed() {
+        CoreDriver leader = leader();
+        if (leader == null) {
+            settle();
+            return;
+        }
+        changeVoters(leader);
+        // A removed leader resigns within two ticks, so the fault must begin before that.
+        for (int i = random.nextInt(200); i > 0 && leader.core().membership().isVoter(leader.id()); i--) {
+            stepWithManyReads();
+        }
+        if (random.nextBoolean()) {
+            commitUnannounced(leader);
+        }
+        read(anyMember());
+        StaleLeaderFault fault = new StaleLeaderFault(leader.id(), anyMember().id());
+        stale = fault;
+        for (int i = 0; i < STALE_STEPS; i++) {
+            fault.delay(network);
+            stepWithManyReads();
+        }
+        stale = null;
+        for (Message late = fault.releaseOldest(); late != null; late = fault.releaseOldest()) {
+            member(late.to()).step(late);
+            check();
+        }
+        settle();
+    }
+
+    /** Keeps three to five voters, so that a successor can be elected. The other members become learners. */
+    private void changeVoters(CoreDriver leader) {
+        List<Long> voters = new ArrayList<>(leader.core().membership().voters());
+        List<Long> others = new ArrayList<>(members.keySet());
+        others.removeAll(voters);
+        if (voters.size() == IDS || (voters.size() == 4 && random.nextBoolean())) {
+            Long removed = random.nextBoolean() ? leader.id() : anyMember().id();
+            voters.remove(removed);
+        } else if (random.nextBoolean()) {
+            voters.add(others.remove(random.nextInt(others.size())));
+        }
+        leader.proposeConfig(new Membership(voters, others));
+    }
+
+    /** The successor then starts with a commit index below an applied entry. */
+    private void commitUnannounced(CoreDriver leader) {
+        long index = leader.propose("p");
+        for (int i = 0; i < STALE_STEPS && leader.core().commitIndex() < index; i++) {
+            stepWithManyReads();
+        }
+        network.removeIf(message -> message.from() == leader.id());
+    }
+
+    private void stepWithManyReads() {
+        CoreDriver member = anyMember();
+        int dice = random.nextInt(100);
+        if (dice < 60 && !network.isEmpty() && network.get(0).needsDurableLog()) {
+            // Reads overtake an acknowledgement that waits for its fsync.
+            network.add(network.remove(0));
+        } else if (dice < 75) {
+            deliverAny();
+        } else if (dice < 85) {
+            read(member);
+        } else if (dice < 88) {
+            member.propose("p");
+        } else if (stale == null || !stale.affects(member.id())) {
+            member.tick();
         }
         check();
     }

@@ -8,6 +8,8 @@ class CoreSimulationTest {
 
     private static final int SEEDS = Integer.getInteger("seeds", Boolean.getBoolean("thorough") ? 300 : 30);
     private static final int STEPS = 4000;
+    private static final int STALE_LEADER_SEEDS = Integer.getInteger("seeds", 30);
+    private static final int REPLACEMENTS = 60;
 
     @Test
     void safetyAndLivenessHoldForManySeeds() {
@@ -30,14 +32,36 @@ class CoreSimulationTest {
                 installs += simulation.installs();
                 entries += simulation.committed().size();
             } catch (RuntimeException | AssertionError e) {
-                throw new AssertionError(
-                        "seed " + seed + ": mvn -pl raft-core test -Dtest=CoreSimulationTest -Dseed=" + seed, e);
+                throw failure(seed, e);
             }
         }
         System.out.println("core simulation: " + entries + " entries, " + changes + " changes of membership, " + reads
                 + " reads, " + installs + " snapshots installed");
         assertThat(entries).isPositive();
         assertThat(only == null ? installs : 1).isPositive();
+    }
+
+    @Test
+    void noReadIsStaleWhenALeaderIsReplacedUnnoticed() {
+        Long only = Long.getLong("seed");
+        for (long seed = only == null ? 1 : only; seed <= (only == null ? STALE_LEADER_SEEDS : only); seed++) {
+            try {
+                CoreSimulation simulation = new CoreSimulation(seed);
+                for (int i = 0; i < REPLACEMENTS; i++) {
+                    simulation.replaceLeaderUnnoticed();
+                }
+                simulation.checkLiveness();
+                simulation.checkLogs();
+                assertThat(simulation.readsAnswered).isPositive();
+            } catch (RuntimeException | AssertionError e) {
+                throw failure(seed, e);
+            }
+        }
+    }
+
+    private static AssertionError failure(long seed, Throwable cause) {
+        return new AssertionError(
+                "seed " + seed + ": mvn -pl raft-core test -Dtest=CoreSimulationTest -Dseed=" + seed, cause);
     }
 
     @Test
