@@ -3,6 +3,7 @@ package io.garboard.server.command;
 import io.garboard.backup.AmbiguousRestoreException;
 import io.garboard.config.ErrorText;
 import io.garboard.config.Printable;
+import io.garboard.server.flags.Suggestions;
 import io.garboard.server.launch.ExitCode;
 import io.garboard.server.launch.Version;
 import java.io.IOException;
@@ -185,7 +186,11 @@ public final class Commands implements Runnable {
         CommandLine command = e.getCommandLine();
         PrintWriter err = command.getErr();
         err.println(problem(e));
-        command.usage(err);
+        if (e instanceof UnmatchedArgumentException) {
+            err.println("Run '" + command.getCommandSpec().qualifiedName() + " --help' for usage.");
+        } else {
+            command.usage(err);
+        }
         return ExitCode.USAGE;
     }
 
@@ -199,14 +204,28 @@ public final class Commands implements Runnable {
         boolean needsCommand = !e.getCommandLine().getSubcommands().isEmpty();
         if (first.startsWith("-")) {
             String flag = first.replaceFirst("^(--[^= ]*|-.).*", "$1");
-            return (needsCommand ? "no command given for the flag " : "unknown flag: ") + flag;
+            return (needsCommand ? "no command given for the flag " : "unknown flag: ")
+                    + flag
+                    + suggestion(
+                            flag,
+                            e.getCommandLine().getCommandSpec().optionsMap().keySet());
         }
         if (!needsCommand) {
             return "too many arguments";
         }
         boolean isEtcdctls = e.getCommandLine().getParent() == null && ETCDCTL_COMMANDS.contains(first);
         return "unknown command \"" + first + "\""
-                + (isEtcdctls ? ": use etcdctl " + first + ", which works with Garboard" : "");
+                + (isEtcdctls
+                        ? ": use etcdctl " + first + ", which works with Garboard"
+                        : suggestion(first, e.getCommandLine().getSubcommands().keySet()));
+    }
+
+    private static String suggestion(String typed, Set<String> names) {
+        // Any two short flags differ by one letter.
+        return Suggestions.nearest(typed, names)
+                .filter(meant -> meant.length() > 2)
+                .map(meant -> " (did you mean " + meant + "?)")
+                .orElse("");
     }
 
     private static int failed(Exception e, CommandLine command) {

@@ -90,7 +90,8 @@ public final class GoFlagParser {
             } else if (successor.isPresent()) {
                 warnings.add(successor.get().set(values, text));
             } else {
-                warnings.add("--" + name + " has no effect: etcd removed it and still accepts it");
+                warnings.add("--" + name + " has no effect: etcd removed it and still accepts it"
+                        + (name.equals("config") ? "; to read a file, use --config-file" : ""));
             }
         } catch (FlagException e) {
             String kind = isBoolean ? "invalid boolean value \"" : "invalid value \"";

@@ -153,7 +153,9 @@ class CommandsTest {
         assertThat(run("keyring", "init-local")).isEqualTo(ExitCode.USAGE);
         assertThat(err()).startsWith("Missing required option: '--file=FILE'\nUsage: garboard keyring init-local ");
         assertThat(run("keyring", "rotate")).isEqualTo(ExitCode.USAGE);
-        assertThat(err()).startsWith("unknown command \"rotate\"\nUsage: garboard keyring ");
+        assertThat(err())
+                .startsWith("unknown command \"rotate\"")
+                .endsWith("\nRun 'garboard keyring --help' for usage.\n");
         assertThat(run("bench")).isEqualTo(ExitCode.USAGE);
         assertThat(err()).contains("bin/garboard bench");
     }
@@ -204,6 +206,13 @@ class CommandsTest {
         assertThat(err().lines().findFirst().orElseThrow()).contains(cause);
         assertThat(err()).doesNotContain("Exception", "\tat ", "unexpected error", "hunter2");
         assertThat(out()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"serve, server", "stauts, status", "snapshot restor, restore", "status --endpoint=x, --endpoints"})
+    void aTypoGetsASuggestionInsteadOfTheUsage(String line, String meant) {
+        assertThat(run(line.split(" "))).isEqualTo(ExitCode.USAGE);
+        assertThat(err()).contains("(did you mean " + meant + "?)").hasLineCount(2);
     }
 
     @Test

@@ -141,6 +141,14 @@ class GoFlagParserTest {
     }
 
     @Test
+    void theWarningForConfigNamesConfigFile() throws FlagException {
+        assertThat(GoFlagParser.parse(List.of("--config", "x.yaml")).warnings())
+                .singleElement()
+                .asString()
+                .endsWith("use --config-file");
+    }
+
+    @Test
     void flagsThatEtcdIgnoresAreIgnoredWithAWarning() throws FlagException {
         GoFlagParser.Result result = GoFlagParser.parse(List.of("--snapshot", "x", "--name=a"));
         assertThat(result.warnings()).singleElement().asString().startsWith("--snapshot has no effect");
