@@ -1,5 +1,6 @@
 package io.garboard.proxy.http;
 
+import com.fasterxml.jackson.databind.node.POJONode;
 import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
@@ -60,7 +61,7 @@ final class DebugVars implements HttpService {
         vars.put("file_descriptor_limit", system.getMaxFileDescriptorCount());
         vars.put("memstats", memory());
         vars.put("raft.status", raft);
-        return HttpResponse.of(HttpStatus.OK, MediaType.JSON_UTF_8, Json.of(vars) + "\n");
+        return HttpResponse.of(HttpStatus.OK, MediaType.JSON_UTF_8, new POJONode(vars) + "\n");
     }
 
     private Map<String, Object> memory() {

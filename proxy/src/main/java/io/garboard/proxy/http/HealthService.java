@@ -1,5 +1,6 @@
 package io.garboard.proxy.http;
 
+import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import com.linecorp.armeria.common.HttpMethod;
 import com.linecorp.armeria.common.HttpRequest;
 import com.linecorp.armeria.common.HttpResponse;
@@ -65,7 +66,8 @@ final class HealthService implements HttpService {
     private HttpResponse answer(String reason) {
         boolean healthy = reason.isEmpty();
         metrics.health(healthy);
-        String json = "{\"health\":\"" + healthy + "\",\"reason\":\"" + Json.escape(reason) + "\"}";
+        String json = "{\"health\":\"" + healthy + "\",\"reason\":\""
+                + new String(JsonStringEncoder.getInstance().quoteAsString(reason)) + "\"}";
         if (healthy) {
             return HttpResponse.of(HttpStatus.OK, MediaType.PLAIN_TEXT_UTF_8, json);
         }

@@ -1,5 +1,6 @@
 package io.garboard.proxy.http;
 
+import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
@@ -14,8 +15,12 @@ public final class VersionAnswer {
     public static HttpResponse of(Versions versions, String clusterVersion) {
         String agreed = clusterVersion.isEmpty() ? "not_decided" : clusterVersion;
         String storage = clusterVersion.isEmpty() ? versions.storage() : clusterVersion;
-        String json = "{\"etcdserver\":\"" + Json.escape(versions.server()) + "\",\"etcdcluster\":\""
-                + Json.escape(agreed) + "\",\"storage\":\"" + Json.escape(storage) + "\"}";
+        String json = "{\"etcdserver\":\"" + escape(versions.server()) + "\",\"etcdcluster\":\"" + escape(agreed)
+                + "\",\"storage\":\"" + escape(storage) + "\"}";
         return HttpResponse.of(HttpStatus.OK, MediaType.JSON, json);
+    }
+
+    private static String escape(String text) {
+        return new String(JsonStringEncoder.getInstance().quoteAsString(text));
     }
 }

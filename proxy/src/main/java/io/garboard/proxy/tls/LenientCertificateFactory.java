@@ -1,6 +1,7 @@
 package io.garboard.proxy.tls;
 
 import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.io.InputStream;
 import java.security.NoSuchProviderException;
 import java.security.Provider;
@@ -55,7 +56,7 @@ public final class LenientCertificateFactory extends CertificateFactorySpi {
             bytes.reset();
             try {
                 return new UnnamedCertificate(bytes.readAllBytes(), jdk);
-            } catch (CertificateException e) {
+            } catch (CertificateException | IOException | IllegalArgumentException | IllegalStateException e) {
                 refused.addSuppressed(e);
                 throw refused;
             }

@@ -18,9 +18,15 @@ import java.security.cert.X509Certificate;
 import java.security.spec.PSSParameterSpec;
 import java.util.Arrays;
 import java.util.Date;
-import java.util.List;
 import java.util.Set;
 import javax.security.auth.x500.X500Principal;
+import org.bouncycastle.asn1.ASN1Encodable;
+import org.bouncycastle.asn1.ASN1Encoding;
+import org.bouncycastle.asn1.ASN1Primitive;
+import org.bouncycastle.asn1.ASN1Sequence;
+import org.bouncycastle.asn1.ASN1TaggedObject;
+import org.bouncycastle.asn1.DLSequence;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A certificate with an empty issuer or subject, as from cert-manager's SelfSigned issuer. Go accepts it; the JDK and Bouncy
@@ -31,7 +37,6 @@ final class UnnamedCertificate extends X509Certificate {
 
     private static final X500Principal EMPTY = new X500Principal("");
     private static final X500Principal PLACEHOLDER = new X500Principal("CN=unnamed");
-    private static final byte VERSION_TAG = (byte) 0xa0;
 
     private final byte[] encoded;
     private final byte[] signed;
@@ -40,30 +45,44 @@ final class UnnamedCertificate extends X509Certificate {
     private final X500Principal subject;
 
     /** @throws CertificateException if it has both names, or any other defect */
-    UnnamedCertificate(byte[] encoded, CertificateFactory jdk) throws CertificateException {
-        List<byte[]> parts = DerSequence.split(encoded);
-        List<byte[]> fields = parts.isEmpty() ? List.of() : DerSequence.split(parts.get(0));
+    UnnamedCertificate(byte[] encoded, CertificateFactory jdk) throws CertificateException, IOException {
+        ASN1Primitive whole = ASN1Primitive.fromByteArray(encoded);
+        ASN1Encodable[] parts = elements(whole);
+        ASN1Encodable[] fields = elements(parts.length == 0 ? null : parts[0]);
+        // The signature covers the original bytes, so encoding must reproduce them.
+        if (!Arrays.equals(whole.getEncoded(ASN1Encoding.DL), encoded)) {
+            throw new CertificateParsingException("the certificate is not in DER");
+        }
         // RFC 5280, 4.1: [version,] serial number, algorithm, issuer, validity, subject.
-        if (fields.size() < 6) {
+        if (fields.length < 6) {
             throw new CertificateParsingException("not a certificate");
         }
-        int issuerAt = fields.get(0)[0] == VERSION_TAG ? 3 : 2;
+        int issuerAt = fields[0] instanceof ASN1TaggedObject ? 3 : 2;
         boolean noIssuer = fillIn(fields, issuerAt);
         boolean noSubject = fillIn(fields, issuerAt + 2);
         if (!noIssuer && !noSubject) {
             throw new CertificateParsingException("the certificate has both names");
         }
         this.encoded = encoded.clone();
-        this.signed = parts.set(0, DerSequence.join(fields));
-        this.named = (X509Certificate) jdk.generateCertificate(new ByteArrayInputStream(DerSequence.join(parts)));
+        this.signed = parts[0].toASN1Primitive().getEncoded(ASN1Encoding.DL);
+        parts[0] = new DLSequence(fields);
+        this.named =
+                (X509Certificate) jdk.generateCertificate(new ByteArrayInputStream(new DLSequence(parts).getEncoded()));
         this.issuer = noIssuer ? EMPTY : named.getIssuerX500Principal();
         this.subject = noSubject ? EMPTY : named.getSubjectX500Principal();
     }
 
-    private static boolean fillIn(List<byte[]> fields, int name) {
-        boolean isEmpty = Arrays.equals(fields.get(name), EMPTY.getEncoded());
+    private static ASN1Encodable[] elements(@Nullable ASN1Encodable value) throws CertificateParsingException {
+        if (value instanceof ASN1Sequence sequence) {
+            return sequence.toArray();
+        }
+        throw new CertificateParsingException("not a DER sequence");
+    }
+
+    private static boolean fillIn(ASN1Encodable[] fields, int name) throws CertificateParsingException {
+        boolean isEmpty = elements(fields[name]).length == 0;
         if (isEmpty) {
-            fields.set(name, PLACEHOLDER.getEncoded());
+            fields[name] = ASN1Sequence.getInstance(PLACEHOLDER.getEncoded());
         }
         return isEmpty;
     }
