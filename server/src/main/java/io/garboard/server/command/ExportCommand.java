@@ -133,8 +133,8 @@ final class ExportCommand implements Callable<Integer> {
         }
         ConfiguredBackends backends = ScratchMember.backends(flags);
         if (!backups.isGiven()) {
-            StoppedDirectory.Content member =
-                    new StoppedMemberReader(backends).read(stopped, volume, false, output::warn);
+            StoppedDirectory.Content member = new StoppedMemberReader(backends)
+                    .read(stopped, volume, StoppedDirectory.Purpose.EXPORT, output::warn);
             try (SavedState state = member.state()) {
                 term = member.lastEntry().term();
                 return write(state, target);

@@ -6,6 +6,7 @@ import io.garboard.core.backup.StoppedMember;
 import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.Markers;
 import io.garboard.core.datadir.Name;
+import io.garboard.core.datadir.Swap;
 import io.garboard.core.membership.ClusterMembership;
 import io.garboard.core.raft.LogPosition;
 import io.garboard.core.raft.Membership;
@@ -36,17 +37,20 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a stopped member for {@code snapshot export} and {@code snapshot restore}, from a copy of its files. If the backend has
- * applied the whole WAL, it is saved as it is. Otherwise a {@link ScratchMember} applies the rest.
+ * Reads a stopped member for {@code snapshot export} and {@code snapshot restore}, from a copy of its files. A {@link ScratchMember}
+ * applies the WAL. A restore needs none if the backend has applied all of it.
  */
 public record StoppedMemberReader(ConfiguredBackends backends) implements StoppedDirectory {
     public static final String ONE_OF_SEVERAL =
             "this is one member of several, and it may lack acknowledged writes: compare the other members";
 
+    private static final String STALE_WAL =
+            "the WAL ends before the backend does, so it is stale or another member's, and the last writes may be missing: check --wal-dir";
+    private static final String LOST_WRITES = "this member's WAL has lost acknowledged writes";
     private static final String REMEDY = ": use another member, a snapshot or the backups";
 
     @Override
-    public Content read(DataDir source, Path work, boolean lenient, Consumer<String> warnings) throws IOException {
+    public Content read(DataDir source, Path work, Purpose purpose, Consumer<String> warnings) throws IOException {
         try (ScratchMember scratch = new ScratchMember(work, backends, warnings)) {
             DirState original = DirState.inspect(source);
             copy(original, scratch.dir());
@@ -55,7 +59,7 @@ public record StoppedMemberReader(ConfiguredBackends backends) implements Stoppe
             }
             DirState state = DirState.inspect(scratch.dir());
             checkBackend(source, state);
-            LogPosition last = lastEntry(original, state, lenient, warnings);
+            LogPosition last;
             Membership members;
             boolean isApplied;
             LogPosition applied;
@@ -65,17 +69,25 @@ public record StoppedMemberReader(ConfiguredBackends backends) implements Stoppe
                 members = ClusterMembership.raftMembership(view);
                 AppliedPosition position = AppliedPosition.of(view);
                 applied = new LogPosition(position.index(), position.term());
-                // A member that joins, rebuilds or installs a snapshot can have applied its whole WAL, and still lack
-                // data.
+                last = lastEntry(original, state, applied, purpose, warnings);
+                // While a member joins, rebuilds or installs a snapshot, its WAL and backend can both lack data.
                 boolean isWhole = !members.voters().isEmpty()
                         && !state.rebuilding()
                         && !state.dir().has(Name.INSTALL);
-                boolean isAhead = last != null && applied.index() > last.index();
-                isApplied = last == null ? lenient : (isWhole || lenient) && (isAhead || applied.equals(last));
-                if (isApplied && isAhead) {
-                    warnings.accept(
-                            "the WAL ends before the backend does, so it is stale or another member's, and the last writes may be missing: check --wal-dir");
+                boolean hasAll = last != null && applied.index() >= last.index();
+                if (hasAll && !applied.equals(last) && !state.dir().has(Name.INSTALL)) {
+                    if (purpose == Purpose.EXPORT) {
+                        throw new IOException(
+                                STALE_WAL
+                                        + ". To take the backend alone, run garboard snapshot restore on this directory, and export the result");
+                    }
+                    warnings.accept(STALE_WAL);
                 }
+                isApplied = switch (purpose) {
+                    case RESTORE -> hasAll && isWhole;
+                    case LENIENT_RESTORE -> hasAll || last == null;
+                    case EXPORT -> false;
+                };
                 if (isApplied) {
                     StoppedMember.save(view, scratch.snapshotFile());
                 }
@@ -112,7 +124,9 @@ public record StoppedMemberReader(ConfiguredBackends backends) implements Stoppe
 
     /** Null if the WAL is ignored, or corrupt. A start repairs such a WAL without a loss, or fails. */
     private static @Nullable LogPosition lastEntry(
-            DirState original, DirState copy, boolean lenient, Consumer<String> warnings) throws IOException {
+            DirState original, DirState copy, LogPosition applied, Purpose purpose, Consumer<String> warnings)
+            throws IOException {
+        boolean lenient = purpose == Purpose.LENIENT_RESTORE;
         if (!lenient && !copy.hasWal()) {
             throw new IOException("there is no WAL in " + original.dir().wal()
                     + ": if the member ran with --wal-dir, copy its files here, or give that flag to snapshot export");
@@ -124,13 +138,25 @@ public record StoppedMemberReader(ConfiguredBackends backends) implements Stoppe
                     copy.dir().wal(),
                     identity,
                     WalOptions.DEFAULT.withSmallSegments())) {
-                if (log.hardState().missing().index() > log.lastIndex()) {
-                    warnings.accept(
-                            "this member's WAL has lost acknowledged writes: compare another member, or the backups");
+                LogPosition last = new LogPosition(log.lastIndex(), log.term(log.lastIndex()));
+                LogPosition missing = log.hardState().missing();
+                if (applied.index() < missing.index() && (last.index() < missing.index() || last.isBefore(missing))) {
+                    if (purpose != Purpose.EXPORT) {
+                        throw new IOException(LOST_WRITES + REMEDY
+                                + ". If nothing else is left, start it once with --force-new-cluster");
+                    }
+                    warnings.accept(LOST_WRITES + ": compare another member, or the backups");
                 }
-                return new LogPosition(log.lastIndex(), log.term(log.lastIndex()));
+                return last;
             } catch (WalCorruptException e) {
-                warnings.accept("the WAL is corrupt: " + e.getMessage());
+                String text = ErrorText.of(e)
+                        .replace(
+                                copy.dir().wal().toString(),
+                                original.dir().wal().toString());
+                if (purpose == Purpose.RESTORE) {
+                    throw new IOException(text, e);
+                }
+                warnings.accept(text);
             }
         }
         if (lenient) {
@@ -145,7 +171,7 @@ public record StoppedMemberReader(ConfiguredBackends backends) implements Stoppe
             throw new IOException(
                     source.root()
                             + " holds both etcd's and Garboard's data, and either may be the newer: garboard inspect says what to do");
-        } else if (state.incomplete()) {
+        } else if (state.incomplete() || state.interrupted() == Swap.Interrupted.PUT_BACK) {
             throw new IOException(
                     "the member in " + source.root()
                             + " was replacing its data: use another member, a kept copy that garboard inspect lists, or the backups");
@@ -157,8 +183,8 @@ public record StoppedMemberReader(ConfiguredBackends backends) implements Stoppe
                 throw new IOException(
                         "a member is running in " + source.root() + ": stop it first, or use snapshot save");
             }
-            // The parts of an interrupted swap can be anywhere in the member's directory.
-            for (Name part : state.interrupted() == null ? List.of(Name.STORAGE, Name.SNAP) : List.of(Name.MEMBER)) {
+            // These hold the parts of an interrupted swap too.
+            for (Name part : List.of(Name.STORAGE, Name.SNAP)) {
                 copyTree(source.path(part), target.path(part));
             }
             for (String name : source.walFiles()) {

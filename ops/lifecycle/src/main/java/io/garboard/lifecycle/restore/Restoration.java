@@ -5,6 +5,7 @@ import io.garboard.core.datadir.DataDir;
 import io.garboard.core.datadir.Engines;
 import io.garboard.core.datadir.Swap;
 import io.garboard.core.member.bootstrap.LogBootstrap;
+import io.garboard.lifecycle.restore.StoppedDirectory.Purpose;
 import io.garboard.lifecycle.startup.Bootstrap;
 import io.garboard.lifecycle.startup.DirState;
 import io.garboard.lifecycle.startup.StagedMember;
@@ -49,7 +50,8 @@ public record Restoration(DataDir dir, Engines engines, Bootstrap.Result cluster
         DataDir source = DataDir.of(dir.disk(), file, null);
         if (Files.isDirectory(file) && DirState.isGarboards(source)) {
             return make(options.bumpRevisions(), (engine, work) -> {
-                StoppedDirectory.Content member = stopped.read(source, work, options.skipHash(), warnings);
+                StoppedDirectory.Content member = stopped.read(
+                        source, work, options.skipHash() ? Purpose.LENIENT_RESTORE : Purpose.RESTORE, warnings);
                 try (SavedState state = member.state()) {
                     state.corruptionWarning().ifPresent(warnings);
                     splitWarning(member.voters()).ifPresent(warnings);

@@ -18,11 +18,20 @@ public interface StoppedDirectory {
      */
     record Content(SavedState state, int voters, LogPosition lastEntry) {}
 
+    /** Decides which faults of the WAL are errors, and which are warnings. */
+    enum Purpose {
+        /** Refuses a WAL that is missing, is corrupt or has lost entries. */
+        RESTORE,
+        /** Takes the backend alone if the WAL is missing, corrupt or obsolete. */
+        LENIENT_RESTORE,
+        /** Takes what {@code --force-new-cluster} would serve, unless the WAL ends before the backend. */
+        EXPORT
+    }
+
     /**
      * Reads a member.
      *
      * @param work a directory for temporary files, with room for about three times the data
-     * @param lenient whether the backend alone will do if the WAL cannot be applied
      */
-    Content read(DataDir source, Path work, boolean lenient, Consumer<String> warnings) throws IOException;
+    Content read(DataDir source, Path work, Purpose purpose, Consumer<String> warnings) throws IOException;
 }

@@ -138,7 +138,7 @@ class WayBackTest {
     }
 
     @Test
-    void aStaleWalIsReportedAndAMixedDirectoryIsRefused() throws Exception {
+    void aStaleWalAndAMixedDirectoryAreRefused() throws Exception {
         try (ServerProcess server = ServerProcess.launch(ServerKind.GARBOARD_LMDB)) {
             Path member = server.dataDirectory().resolve("member");
             String data = server.dataDirectory().toString();
@@ -161,7 +161,10 @@ class WayBackTest {
                             .err())
                     .contains("writes may be missing");
 
-            Files.copy(directory.resolve("stale.db"), member.resolve("snap/db"));
+            assertThat(directory.resolve("stale.db")).doesNotExist();
+
+            Tool.GARBOARD.output("snapshot", "export", data, directory + "/whole.db");
+            Files.copy(directory.resolve("whole.db"), member.resolve("snap/db"));
             assertThat(Tool.GARBOARD
                             .run("snapshot", "export", data, directory + "/mixed.db")
                             .err())
