@@ -48,10 +48,15 @@ public record StatusQuery(Transport transport, InstantSource clock) {
         Optional<Finding> split = Splits.among(answers, clock.instant());
         answers.addAll(askUnreached(Overviews.combine(answers), endpoints, clusters));
         OverviewResponse.Builder overview = Overviews.combine(answers).toBuilder();
-        if (overview.getFindingsCount() == 0 && asked.overviews.stream().allMatch(StatusQuery::isOfLearner)) {
-            overview.addFindings(ProblemCode.LEARNER_NOT_PROMOTED
-                    .of("Only learners were asked, which take no writes")
-                    .finding("garboard status", clock.millis()));
+        // Nothing tells a permanent learner from an unfinished join, so this is no problem.
+        for (MemberOverview member : overview.getMembersList()) {
+            if (member.getRole() == MemberOverview.Role.LEARNER) {
+                overview.addFactsBuilder()
+                        .setName("learner")
+                        .setText(member.getName()
+                                + " does not vote, and takes no writes. If it is to be a voter, run etcdctl member promote "
+                                + member.getId() + " on a voter");
+            }
         }
         split.ifPresent(finding -> overview.addFindings(0, finding));
         return new StatusReport(overview.build(), asked.failures, clock.instant());
@@ -75,10 +80,5 @@ public record StatusQuery(Transport transport, InstantSource clock) {
                                 .equals(answer.getMembers(0).getName()))
                         : clusters.contains(answer.getClusterId()))
                 .toList();
-    }
-
-    private static boolean isOfLearner(OverviewResponse answer) {
-        return answer.getMembersList().stream()
-                .anyMatch(member -> member.getHere() && member.getRole() == MemberOverview.Role.LEARNER);
     }
 }

@@ -213,10 +213,6 @@ final class BackupWiring implements AutoCloseable {
         }
     }
 
-    boolean isSavedBy(String name) {
-        return backup != null && backup.member().equals(name);
-    }
-
     String savedFull() {
         BackupTask running = task;
         return running == null ? "" : running.savedFull();

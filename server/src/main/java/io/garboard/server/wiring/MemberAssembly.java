@@ -12,6 +12,7 @@ import io.garboard.lifecycle.health.RecoveryCheck;
 import io.garboard.proxy.ProxyServer;
 import io.garboard.proxy.WarmUp;
 import io.garboard.proxy.metrics.MetricsRegistry;
+import io.garboard.proxy.peer.PeerUrlAliases;
 import io.garboard.proxy.peer.RemoteMembers;
 import io.garboard.proxy.transport.EventLoops;
 import io.garboard.server.config.ConfigException;
@@ -116,7 +117,7 @@ public final class MemberAssembly implements ServerAssembly {
                 member,
                 starter.host().startup().flags(),
                 starter.advertisedUrls(),
-                backup.isSavedBy(config.core().name()),
+                new PeerUrlAliases(starter.advertisedUrls())::includeAny,
                 starter.copies()::keepsOutrunWal));
         ConsoleService console = health.started(member, metrics, backup, encryptionConfig);
         try {

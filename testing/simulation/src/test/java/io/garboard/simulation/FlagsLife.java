@@ -191,7 +191,7 @@ final class FlagsLife extends ManagedLife implements StoreBackups.Host {
                         member,
                         startup.flags(),
                         machine.urls,
-                        false,
+                        urls -> false,
                         () -> outran && !machine.copies().isEmpty())
                 .run(found));
         PeerCheck peers = new PeerCheck(member, simulation.schedule::nowNanos);

@@ -1,5 +1,6 @@
 package io.garboard.simulation;
 
+import io.garboard.console.wire.Fact;
 import io.garboard.console.wire.Finding;
 import io.garboard.lifecycle.selfmanaged.Action;
 import io.garboard.lifecycle.selfmanaged.Waiting;
@@ -79,7 +80,21 @@ final class StatusOperator {
                 .filter(finding ->
                         lasts(finding.getCode() + finding.getReportedByList() + finding.getAdvice(), PATIENCE))
                 .toList();
-        return !isPutOff(report) && lasting.stream().anyMatch(finding -> follow(finding, at));
+        return (!isPutOff(report) && lasting.stream().anyMatch(finding -> follow(finding, at)))
+                || followFacts(report, at);
+    }
+
+    /** A step in the lines above the problems is not pressing: a join may still take it. */
+    private boolean followFacts(StatusReport report, Setup at) {
+        return report.overview().getFactsList().stream()
+                .map(Fact::getText)
+                .filter(text -> PrintedStep.PROMOTE_MEMBER.words.matcher(text).find() && lasts(text, 5 * PATIENCE))
+                .anyMatch(text -> follow(
+                        Finding.newBuilder()
+                                .setAdvice(text)
+                                .addReportedBy(at.machine.name)
+                                .build(),
+                        at));
     }
 
     /** {@code status} says where the log of a member is that does not respond. */

@@ -24,12 +24,17 @@ record Terminal(OperatorSimulation world) {
         try {
             StatusReport report = run(at, List.of(at));
             require(
-                    report.exitCode() != 0 || (life.serves() && !life.member.isLearner()),
+                    report.exitCode() != 0 || (life.serves() && (!life.member.isLearner() || namesLearner(report, at))),
                     "status exits with 0 on " + at.machine.name + ", which serves no clients");
             return report;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    private static boolean namesLearner(StatusReport report, Setup at) {
+        return report.overview().getFactsList().stream()
+                .anyMatch(fact -> fact.getText().startsWith(at.machine.name + " does not vote, and takes no writes"));
     }
 
     /** Whether it reports a split if it is given every endpoint. */

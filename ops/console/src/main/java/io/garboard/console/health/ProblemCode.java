@@ -131,11 +131,6 @@ public enum ProblemCode {
             "troubleshooting.md#slow-disk-or-broken-link",
             "Another member reaches both. Check routes, firewalls and certificates between these two."),
     LEARNER_DOWN(Severity.WARNING, 3, "troubleshooting.md#a-member-is-down", "Read the end of its log, and start it."),
-    LEARNER_NOT_PROMOTED(
-            Severity.WARNING,
-            60,
-            "troubleshooting.md#a-membership-change-is-unfinished",
-            "Ask a voter too. If a learner is to be a voter, run etcdctl member promote with its id."),
     PEER_URLS_DIFFER(
             Severity.WARNING,
             3,

@@ -14,19 +14,20 @@ import java.util.Collections;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * Compares a running member with its flags.
  *
  * @param advertised empty if the flag has its default, which says nothing about where the member is
- * @param savesBackups whether the backup configuration names this member, which may then stay a learner
+ * @param isAlias whether peer URLs lead to an advertised one, as a DNS name does to its address
  * @param keepsOutrunWal whether a kept copy has a WAL that ended before its backend
  */
 public record RecoveryCheck(
         RaftMember member,
         StartFlags flags,
         List<String> advertised,
-        boolean savesBackups,
+        Predicate<List<String>> isAlias,
         BooleanSupplier keepsOutrunWal)
         implements Check {
 
@@ -78,12 +79,9 @@ public record RecoveryCheck(
 
     private void checkListing(ClusterMember self, Consumer<Problem> found) {
         String id = Long.toHexString(self.id());
-        if (self.learner() && self.isStarted() && !savesBackups) {
-            found.accept(ProblemCode.LEARNER_NOT_PROMOTED
-                    .of(flags.name() + " is a learner, which does not vote and takes no writes")
-                    .withNextStep("If it is to be a voter, run etcdctl member promote " + id + " on another member."));
-        }
-        if (advertised.isEmpty() || !Collections.disjoint(advertised, self.peerUrls())) {
+        if (advertised.isEmpty()
+                || !Collections.disjoint(advertised, self.peerUrls())
+                || isAlias.test(self.peerUrls())) {
             return;
         }
         // Peers refuse a clone, but that of a sole voter leads itself.
