@@ -58,7 +58,8 @@ public record StatusQuery(Transport transport, InstantSource clock) {
                                 + member.getId() + " on a voter");
             }
         }
-        split.ifPresent(finding -> overview.addFindings(0, finding));
+        split.or(() -> Splits.ofListedMember(answers, clock.instant()))
+                .ifPresent(finding -> overview.addFindings(0, finding));
         return new StatusReport(overview.build(), asked.failures, clock.instant());
     }
 

@@ -127,12 +127,24 @@ enum Mistake {
         void make(OperatorSimulation world) {
             Setup setup = world.any();
             setup.machine.hasWrongCa = true;
-            // A documented limit: such a member cannot tell a lost disk from a first start.
-            boolean wouldBootstrap = setup.kind == PLAIN && !setup.initialCluster.contains(",");
-            if (world.random.nextBoolean() || wouldBootstrap) {
+            if (world.random.nextBoolean()) {
                 world.admin.restart(setup);
-            } else {
+            } else if (setup.kind != PLAIN || setup.existing || setup.initialCluster.contains(",")) {
                 world.admin.empty(setup);
+            } else {
+                // No peer can tell it that this is not its first start, so it bootstraps a second cluster, as etcd
+                // does.
+                world.count("bootstraps behind a wrong CA");
+                world.histories.splitByHand(1);
+                world.admin.empty(setup);
+                world.runFor(REPORTED_WITHIN);
+                Terminal terminal = new Terminal(world);
+                require(
+                        terminal.leaders().size() < 2 || terminal.reportsSplit(),
+                        "status with every endpoint does not report the split");
+                for (Setup peer : world.except(setup)) {
+                    require(terminal.status(peer).exitCode() == 4, peer.machine.name + " reports nothing urgent");
+                }
             }
         }
     },

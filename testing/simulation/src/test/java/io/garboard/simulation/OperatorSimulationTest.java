@@ -149,6 +149,14 @@ class OperatorSimulationTest {
     }
 
     @Test
+    void aClusterThatBootstrapsBehindAWrongCaIsFoundAndStopped() {
+        OperatorSimulation simulation = new OperatorSimulation(3057, null);
+        simulation.run();
+
+        assertThat(simulation.counts).containsKey("bootstraps behind a wrong CA");
+    }
+
+    @Test
     void aSeedRunsTheSameTwice() {
         assertThat(hashOf(3)).isEqualTo(hashOf(3));
     }

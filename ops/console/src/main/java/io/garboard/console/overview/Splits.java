@@ -35,6 +35,26 @@ public final class Splits {
                         .finding("garboard status", now.toEpochMilli()));
     }
 
+    /** A member that leads alone, while a cluster with another leader lists it: it was forced, or has bootstrapped on an empty disk. */
+    public static Optional<Finding> ofListedMember(List<OverviewResponse> answers, Instant now) {
+        return answers.stream()
+                .filter(alone ->
+                        alone.getMembersCount() == 1 && alone.getMembers(0).getRole() == MemberOverview.Role.LEADER)
+                .filter(alone -> answers.stream()
+                        .anyMatch(other -> lists(other, alone) && hasLeaderBesides(other, alone.getMembers(0))))
+                .findFirst()
+                .map(alone -> ProblemCode.CLUSTER_SPLIT
+                        .of(alone.getMembers(0).getName()
+                                + " leads a cluster of its own, but a cluster with another leader lists it")
+                        .finding("garboard status", now.toEpochMilli()));
+    }
+
+    private static boolean hasLeaderBesides(OverviewResponse answer, MemberOverview excluded) {
+        return answer.getMembersList().stream()
+                .anyMatch(member -> member.getRole() == MemberOverview.Role.LEADER
+                        && !member.getId().equals(excluded.getId()));
+    }
+
     /** Restored members may have the same id, and sidecars the same client URL. */
     private static boolean lists(OverviewResponse answer, OverviewResponse other) {
         return other.getMembersList().stream()
