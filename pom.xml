@@ -60,7 +60,7 @@
     <micrometer.version>1.17.1</micrometer.version>
     <prometheus.version>1.7.0</prometheus.version>
     <lmdbjava.version>0.9.3</lmdbjava.version>
-    <!-- The one that lmdbjava is built with. -->
+    <!-- The version that lmdbjava is built with. -->
     <jnr-ffi.version>2.2.18</jnr-ffi.version>
     <sqlite-jdbc.version>3.54.1.0</sqlite-jdbc.version>
     <slf4j.version>2.0.17</slf4j.version>
@@ -113,7 +113,7 @@
     <test.tck>-Dtck.seeds=1 -Dtck.kill.rounds=1</test.tck>
     <!-- A test's log goes to target/surefire-reports/NAME-output.txt; .ci/run prints those of failed tests. -->
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
-    <!-- Most of a test's code runs once: the second compiler costs more than it saves. -->
+    <!-- Most of a test's code runs once: C2 costs more than it saves. -->
     <test.jvm.c1>-XX:+UseSerialGC -XX:TieredStopAtLevel=1</test.jvm.c1>
     <test.jvm.compiler>${test.jvm.c1}</test.jvm.compiler>
     <!-- For modules whose model tests run for minutes with -Dthorough. -->
@@ -315,7 +315,7 @@
         <artifactId>jetcd-core</artifactId>
         <version>${jetcd.version}</version>
       </dependency>
-      <!-- Its streaming encryption needs nothing but the JDK. -->
+      <!-- Tink's streaming encryption needs nothing but the JDK. -->
       <dependency>
         <groupId>com.google.crypto.tink</groupId>
         <artifactId>tink</artifactId>
@@ -327,7 +327,7 @@
           </exclusion>
         </exclusions>
       </dependency>
-      <!-- Most of what it brings is for stores of other kinds. -->
+      <!-- Most of S3Proxy's dependencies serve storage providers that the tests do not use. -->
       <dependency>
         <groupId>org.gaul</groupId>
         <artifactId>s3proxy</artifactId>
@@ -594,7 +594,7 @@
                     <exclude>io.netty:netty-*:(,4.2.18.Final)</exclude>
                   </excludes>
                   <includes>
-                    <!-- Numbered on their own; Netty's list of versions chooses them. -->
+                    <!-- tcnative has its own version numbers, which Netty's BOM selects. -->
                     <include>io.netty:netty-tcnative-*</include>
                   </includes>
                   <message>Netty before 4.2.18 lets anybody who reaches a port keep the server busy, or smuggle requests (CVE-2026-33871, CVE-2026-47244, CVE-2026-89044): raise netty.version.</message>

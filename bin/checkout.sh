@@ -1,4 +1,4 @@
-# What bin/garboard needs only in a checkout of the sources: the build, and a class archive. It is sourced, and shares its variables.
+# Builds the jars and a class archive in a source checkout. Sourced by bin/garboard, whose variables it shares.
 # shellcheck shell=sh disable=SC2154
 
 # --- Build --------------------------------------------------------------------------------------------------------
@@ -24,7 +24,7 @@ build() {
   log=${dist%/*}/build.log
   echo "garboard: building, which takes a minute or two the first time (log: $log)" >&2
   revision=$(git -C "$root" rev-parse --short HEAD 2>/dev/null || echo unknown)
-  # The archive of another build would only be refused.
+  # The JVM would reject the class archive of an earlier build.
   rm -rf "$dist/cache"
   {
     status=0
@@ -36,11 +36,11 @@ build() {
     grep -E '^\[ERROR\]' "$log" | head -n 20 >&2 || true
     fail "the build failed: $log"
   fi
-  # Maven leaves a jar alone whose content did not change.
+  # Maven does not rewrite an unchanged jar, which would then still look stale.
   touch "$jar"
 }
 
-# locked FILE COMMAND...: other launchers wait meanwhile, on systems that have flock.
+# locked FILE COMMAND...: runs COMMAND under a lock on FILE, or without a lock where flock is missing.
 locked() {
   lock=$1
   shift
@@ -53,7 +53,7 @@ locked() {
 
 build_if_stale() {
   is_stale || return 0
-  # One lock for all, since both build the modules that they share.
+  # The server and the benchmark share modules, so their builds share one lock.
   mkdir -p "$root/server/target"
   locked "$root/server/target/build.lock" build
 }
@@ -63,19 +63,19 @@ build_if_stale() {
 # A start from an archive of loaded classes takes less than half the time. It is made once for each Java and each build,
 # by starting a server that stops as soon as it is ready. Everything works without it.
 add_archive() {
-  # Java 17 crashes when a class comes from such an archive while an agent or a flight recording looks at all that are loaded.
+  # Java 17 crashes if it loads an archived class while an agent or a flight recording iterates over the loaded classes.
   if [ "$version" -lt 24 ]; then
     case ${GARBOARD_JAVA_OPTS:-}${JAVA_TOOL_OPTIONS:-}${JDK_JAVA_OPTIONS:-}${_JAVA_OPTIONS:-} in *agent* | *FlightRecording*) return 0 ;; esac
   fi
-  # Sizes and times of the jars and of the JVM: what the JVM itself compares.
+  # The JVM validates an archive by file sizes and modification times, so the cache key uses them too.
   # shellcheck disable=SC2012
   build_id=$(ls -lLn "$jar" "$dist/lib" "$home/lib/modules" 2>/dev/null | cksum | cut -d ' ' -f 1)
   cache=${GARBOARD_CACHE_DIR:-$dist/cache}
   if [ "$version" -ge 25 ]; then
     archive=$cache/classes-$version-$build_id.aot
     use="-XX:AOTCache=$archive -Xlog:aot=off -Xlog:cds=off"
-    # Without the rehearsal's profiles of methods: with them the second compiler begins sooner, and with what a start uses
-    # rather than with what serving does.
+    # Omit the training run's method profiles: they make C2 start sooner, and compile the startup code
+    # instead of the code that serves requests.
     make="-XX:AOTCacheOutput=$archive.$$ -Xlog:aot*=off -Xlog:cds*=off"
     make="$make -XX:+IgnoreUnrecognizedVMOptions -XX:+UnlockDiagnosticVMOptions -XX:-AOTRecordTraining"
   else
@@ -95,7 +95,7 @@ make_archive() {
   [ ! -f "$archive" ] || return 0
   echo "garboard: preparing fast starts for this Java (once)" >&2
   rehearsal=$(mktemp -d "${TMPDIR:-/tmp}/garboard-rehearsal.XXXXXX") || return 1
-  # The JVM leaves its notes behind, as large as the archive, if it does not get to the end.
+  # An interrupted JVM leaves its .config file behind, which is as large as the archive.
   trap 'rm -rf "$rehearsal" "$archive.$$" "$archive.$$.config"' EXIT
   # shellcheck disable=SC2086
   "$java" $options $make ${GARBOARD_JAVA_OPTS:-} -jar "$jar" rehearse "$rehearsal" >"$rehearsal/log" 2>&1 </dev/null || true

@@ -14,7 +14,7 @@
 
   <properties>
     <test.forks>2</test.forks>
-    <!-- Each step of growth towards ArchUnit's model costs a full collection. -->
+    <!-- Start with the full heap: growing it for ArchUnit's class model costs a full GC at each step. -->
     <test.jvm.heap>-Xms1g -Xmx1g</test.jvm.heap>
     <!-- The launcher sets it to the revision of the source. -->
     <garboard.revision>unknown</garboard.revision>

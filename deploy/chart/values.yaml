@@ -16,8 +16,8 @@ restore: {}
 continueFrom: {}
 # CAN STOP THE CLUSTER. Upgrades although a member is down. Set it back afterwards.
 forceRollout: false
-# For the hooks' Pods. The account is for RELEASE-leave, and must exist before the release; empty is serviceAccountName
-# if Helm finds that account and does not create it, and otherwise the namespace's default.
+# Settings of the hooks' Pods. The account is for the hook RELEASE-leave, and must exist before the release. If it is empty, the hook uses
+# serviceAccountName, provided that Helm finds that account and does not create it, and otherwise the namespace's default.
 hooks: {podAnnotations: {}, serviceAccountName: ""}
 
 # docs/kubernetes.md lists the files in each Secret.
@@ -45,11 +45,11 @@ plugins: []
 
 encryption:
   enabled: true
-  # The file of docs/encryption.md. keyService defaults to the local key /etc/garboard/keys/kek.
+  # The encryption file, as in docs/encryption.md. keyService defaults to the local key /etc/garboard/keys/kek.
   config:
     administrators: [admin]
 
-# The file of docs/backup-restore.md; empty for no backups. keyService defaults to /etc/garboard/keys/backup.key.
+# The backup file, as in docs/backup-restore.md; empty for no backups. keyService defaults to /etc/garboard/keys/backup.key.
 backup: {}
 
 # For a keyService with kubernetesRole: mounts a token of serviceAccountName with this audience, such as vault.
@@ -64,11 +64,11 @@ monitoring: {enabled: false, rules: false, dashboard: false, labels: {}}
 # The web console, on 127.0.0.1:2378 in each Pod, with a token of that Pod: docs/monitoring.md. Not in mode proxy.
 console: {enabled: false}
 
-# Mode cluster: RELEASE-client, which leads to the ready members.
+# In cluster mode, the Service RELEASE-client, which routes to the ready members.
 clientService: {enabled: true, type: ClusterIP, annotations: {}}
 # Admits only members to the peer ports. clients and monitoring list NetworkPolicy peers; empty admits everybody.
 networkPolicy: {enabled: false, clients: [], monitoring: []}
-# Such as cluster.local. Empty leaves host names to the Pod's search path. Certificates must have the same names.
+# The cluster's DNS domain, such as cluster.local. Empty leaves host names to the Pod's search path. Certificates must have the same names.
 clusterDomain: ""
 
 # A second store in each Pod, on the same volume: LMDB with its own quota, neither encrypted nor backed up.
@@ -82,7 +82,7 @@ tools:
   enabled: false
   resources: {requests: {cpu: 1m, memory: 16Mi}, limits: {memory: 512Mi}}
 
-# For each member. Kubernetes rejects changes: resize the claims themselves.
+# Each member's volume. Kubernetes rejects changes: resize the claims themselves.
 storage: {size: 16Gi, className: ""}
 # The heap is sized from the memory limit.
 resources: {requests: {cpu: 250m}, limits: {memory: 1Gi}}
@@ -100,7 +100,7 @@ apiserver:
   extraVolumeMounts: []
   resources: {requests: {cpu: 250m}, limits: {memory: 2Gi}}
 
-# Mode proxy.
+# Settings for proxy mode.
 proxy:
   upstream: []
   replicas: 2
@@ -110,12 +110,12 @@ extraArgs: []
 extraEnv: []
 extraVolumeMounts: []
 
-# For the Pod. A KMS plugin is an init container with restartPolicy: Always.
+# Added to the Pod. A KMS plugin is an init container with restartPolicy: Always.
 extraInitContainers: []
 extraVolumes: []
 imagePullSecrets: []
 serviceAccountName: ""
-# Creates that account, by default as RELEASE.
+# Whether the chart creates the account in serviceAccountName, by default named RELEASE.
 serviceAccount: {create: false, annotations: {}}
 priorityClassName: ""
 nodeSelector: {}

@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- A third party's storage backend: no parent, no module of Garboard's build; needs api-spi and backend-tck alone. -->
+<!-- A third-party backend, built apart from Garboard and without a parent pom. It needs only api-spi and backend-tck. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0"
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">

@@ -37,7 +37,7 @@
       <groupId>software.amazon.awssdk</groupId>
       <artifactId>apache5-client</artifactId>
     </dependency>
-    <!-- Roles that a cluster or a profile gives; found by name. -->
+    <!-- Assumes IAM roles from a web identity or a profile. The SDK loads it by reflection. -->
     <dependency>
       <groupId>software.amazon.awssdk</groupId>
       <artifactId>sts</artifactId>

@@ -61,7 +61,7 @@
 
   <build>
     <plugins>
-      <!-- Mutations name some of these tests. -->
+      <!-- A test jar, because the mutation tests run some of this module's tests. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-jar-plugin</artifactId>

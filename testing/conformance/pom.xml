@@ -28,7 +28,7 @@
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
     </dependency>
-    <!-- Not for its classes: its distribution is what is tested, so it has to be built before. -->
+    <!-- Only for the build order: the tests run the server's distribution. -->
     <dependency>
       <groupId>io.garboard</groupId>
       <artifactId>server</artifactId>

@@ -32,7 +32,7 @@
       <artifactId>jmh-core</artifactId>
     </dependency>
     <dependency>
-      <!-- The processor that writes the code around the benchmarks; found on the class path. -->
+      <!-- JMH's annotation processor, which javac finds on the class path. -->
       <groupId>org.openjdk.jmh</groupId>
       <artifactId>jmh-generator-annprocess</artifactId>
       <scope>provided</scope>

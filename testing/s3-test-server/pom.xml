@@ -18,7 +18,7 @@
       <groupId>org.gaul</groupId>
       <artifactId>s3proxy</artifactId>
     </dependency>
-    <!-- What it needs of all that it names. -->
+    <!-- The subset of S3Proxy's dependencies that the tests need. -->
     <dependency>
       <groupId>software.amazon.awssdk</groupId>
       <artifactId>s3</artifactId>

@@ -14,7 +14,7 @@
   <description>Whole clusters in one thread, on virtual time, and the mutations that the tests must catch.</description>
 
   <properties>
-    <!-- They take minutes: .ci/run runs them by name. -->
+    <!-- Mutation tests take minutes: .ci/run runs them by name. -->
     <excluded.tests>mutations</excluded.tests>
     <test.forks>2</test.forks>
     <test.jvm.compiler>${test.jvm.models}</test.jvm.compiler>

@@ -1,12 +1,12 @@
-# These rules need no others. Each alert names the section under docs/ that says what to do.
+# These rules are self-contained. Each alert names the section under docs/ that says what to do.
 # Each cluster needs a job of its own. The rules follow each member's list of problems, garboard_problem. The part after "or" is for
 # proxies and earlier releases, which have no list; garboard_certificate_expiry_timestamp_seconds tells them from an etcd.
-# Rules without that gauge go by a series whose labels name the resource, the file or the reason.
+# Rules without garboard_problem use a series whose labels name the resource, the file or the reason.
 # alerts.test.yaml has a case for each: promtool test rules alerts.test.yaml
 groups:
   - name: garboard
     rules:
-      # A job is ours if it had Garboard's metrics in the last day, or has the name that the chart gives it.
+      # A job counts as Garboard's if it had Garboard's metrics in the last day, or has the name that the chart gives it.
       - alert: GarboardDown
         expr: |
           (

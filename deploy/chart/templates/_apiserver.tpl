@@ -39,17 +39,17 @@
     - --service-account-signing-key-file=/etc/apiserver/sa.key
     - --service-cluster-ip-range={{ include "garboard.serviceRange" . }}
     {{- if include "garboard.serviceRange" . | splitList "," | first | contains ":" }}
-    # The advertised address must be of the range's family, and follows this one's.
+    # The advertised address must have the Service range's IP family, and takes its family from the bind address.
     - "--bind-address=::"
     {{- end }}
-    # Without it, open watches hold a stop up for a minute.
+    # Without this flag, open watches delay a shutdown by a minute.
     - --shutdown-watch-termination-grace-period=2s
     {{- range .Values.apiserver.extraArgs }}
     - {{ quote . }}
     {{- end }}
   ports: [{name: https, containerPort: 6443}]
   startupProbe: {httpGet: {scheme: HTTPS, path: /livez, port: 6443}, periodSeconds: 2, timeoutSeconds: 15, failureThreshold: 150}
-  # Includes the store: kube-apiserver reads --etcd-cafile only when it starts.
+  # The probe includes the store, because only a restart makes kube-apiserver reload --etcd-cafile.
   livenessProbe: {httpGet: {scheme: HTTPS, path: "/livez?exclude=etcd-override-0", port: 6443}, timeoutSeconds: 15, failureThreshold: 12}
   readinessProbe: {httpGet: {scheme: HTTPS, path: /readyz, port: 6443}, timeoutSeconds: 15}
   resources: {{ toJson .Values.apiserver.resources }}

@@ -83,7 +83,7 @@
   env:
     - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
     {{- if $managed }}
-    {{- /* Not a flag, which an older image would reject. */}}
+    {{- /* An environment variable, because an older image would reject an unknown flag. */}}
     - {name: GARBOARD_LEAVE_FILE, value: /etc/garboard/members/{{ $store }}-next.yaml}
     {{- end }}
     {{- range $main | ternary $v.extraEnv list }}
@@ -91,7 +91,7 @@
     {{- end }}
   ports: [{name: {{ $store }}-metrics, containerPort: {{ $metrics }}}]
   {{- /* A sidecar's probe holds the API server back. It allows an hour, because a change of backend converts the data first. */}}
-  {{- /* It ignores the keyring, since the key service may need that API server. */}}
+  {{- /* The probe ignores the keyring, since the key service may need that API server. */}}
   startupProbe: {httpGet: {path: {{ $sidecar | ternary (quote "/readyz?exclude=encryption") $live }}, port: {{ $metrics }}}, periodSeconds: 2, timeoutSeconds: 15, failureThreshold: 1800}
   livenessProbe: {httpGet: {path: {{ $live }}, port: {{ $metrics }}}, timeoutSeconds: 15, failureThreshold: 8}
   readinessProbe: {httpGet: {path: {{ if $v.readyWithoutKeys }}"/readyz?exclude=encryption"{{ else }}"/readyz?strict"{{ end }}, port: {{ $metrics }}}, timeoutSeconds: 15}
@@ -119,7 +119,7 @@
     {{- end }}
 {{- end }}
 
-{{- /* Idle. A command that exceeds this container's memory limit does not take the member with it. */}}
+{{- /* An idle container for commands, so that one that exceeds its memory limit does not kill the member. */}}
 {{- define "garboard.tools" }}
 {{- $prefix := include "garboard.volumePrefix" . -}}
 - name: tools

@@ -2,7 +2,7 @@
 {{- define "garboard.hookMetadata" }}
 {{- $root := index . 0 -}}
 metadata:
-  {{- /* A Job's name becomes a label. */}}
+  {{- /* A Job's name becomes a label value, which is limited to 63 characters. */}}
   name: {{ print (include "garboard.name" $root | trunc (len (index . 1) | sub 62 | int)) "-" (index . 1) | quote }}
   namespace: {{ quote $root.Release.Namespace }}
   labels: {{ include "garboard.hookLabels" $root }}
@@ -70,7 +70,7 @@ spec:
       volumes: [{name: tmp, emptyDir: {medium: Memory}}]
 {{- end }}
 
-{{- /* A checksum of all but a recovery's values. */}}
+{{- /* A checksum of the chart's version and all values except the recovery settings. */}}
 {{- define "garboard.otherValues" }}
 {{- list .Chart.Version (omit .Values "restore" "continueFrom" "forceRollout") | toJson | sha256sum }}
 {{- end }}

@@ -5,17 +5,17 @@
 
 {{- define "garboard.replicas" }}{{ .Values.replicas | default (include "garboard.isSidecar" . | eq "true" | ternary 1 3) }}{{ end }}
 
-{{- /* As the schema has it. Certificates name so many, so that they need not change with the size. */}}
+{{- /* Must match the schema's maximum. Certificates name this many members, so that a resize needs no new ones. */}}
 {{- define "garboard.maxReplicas" }}7{{ end }}
 
 {{- define "garboard.domain" }}{{ .Release.Namespace }}.svc{{ with .Values.clusterDomain }}.{{ . }}{{ end }}{{ end }}
 
 {{- define "garboard.host" }}{{ include "garboard.name" . }}.{{ include "garboard.domain" . }}{{ end }}
 
-{{- /* What follows a Pod's name in its host name. A sidecar's Service is the API's and hides Pods that are not ready, so each has its own. */}}
+{{- /* The domain of a member's host name. In sidecar mode the main Service hides unready Pods, so each member has its own Service. */}}
 {{- define "garboard.memberDomain" }}{{ include (include "garboard.isSidecar" . | eq "true" | ternary "garboard.domain" "garboard.host") . }}{{ end }}
 
-{{- /* Takes (root, count). Separated by commas. */}}
+{{- /* Takes (root, count). Returns the members' host names, separated by commas. */}}
 {{- define "garboard.memberHosts" }}
 {{- $root := first . }}
 {{- range until (int (last .)) }}{{ if . }},{{ end }}{{ include "garboard.name" $root }}-{{ . }}.{{ include "garboard.memberDomain" $root }}{{ end }}

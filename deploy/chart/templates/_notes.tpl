@@ -1,4 +1,4 @@
-{{- /* For NOTES.txt, a parent chart's too. The date keeps a failed run from overwriting the last copy. */}}
+{{- /* The text of NOTES.txt, also for a parent chart. The date in the file name keeps a failed run from overwriting the last copy. */}}
 {{- define "garboard.notes" }}
 {{- $name := include "garboard.name" . }}
 {{- $get := print "kubectl -n " .Release.Namespace " get secret" -}}

@@ -91,7 +91,7 @@ affinity:
 {{- range .Values.extraInitContainers }}
 - {{ toJson . }}
 {{- end }}
-{{- /* Before the member, so that it runs while that waits. */}}
+{{- /* The tools container starts first, so that it is available while the member waits to start. */}}
 {{- if (.Values.tools).enabled }}
 {{ include "garboard.tools" . }}
 {{- end }}
@@ -124,7 +124,7 @@ affinity:
 - name: {{ $prefix }}apiserver
   projected:
     defaultMode: 0440
-    # The last sa.key counts.
+    # If several sources have an sa.key, the last one wins.
     sources:
       {{- if not .Values.secrets.serviceAccount }}
       - secret: {name: {{ $name }}-ca, items: [{key: sa.key, path: sa.key}], optional: true}

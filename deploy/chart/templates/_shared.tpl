@@ -6,7 +6,7 @@
 {{- /* Keeps our volumes' names apart from the parent chart's. */}}
 {{- define "garboard.volumePrefix" }}{{ if eq .Values.mode "embedded" }}garboard-{{ end }}{{ end }}
 
-{{- /* Selectors are immutable, so with the mode in them a single member cannot turn into a third of another cluster. */}}
+{{- /* Selectors are immutable, so including the mode prevents an upgrade from changing it and reusing a member in another cluster. */}}
 {{- define "garboard.labels" -}}
 {app.kubernetes.io/name: garboard, app.kubernetes.io/instance: {{ include "garboard.name" . | quote }}, app.kubernetes.io/component: {{ .Values.mode }}}
 {{- end }}

@@ -46,7 +46,7 @@
 {{- if and (contains "/etc/garboard/credentials/" (include "garboard.config" .)) (not $v.secrets.credentials) (not $v.extraVolumeMounts) }}
   {{- fail "nothing is mounted at /etc/garboard/credentials: name your Secret in secrets.credentials" }}
 {{- end }}
-{{- /* Only a safety net: it renders nothing, and is skipped where there is no cluster to ask. */}}
+{{- /* Only a safety net: it renders nothing, and is skipped where lookup has no cluster, as in helm template. */}}
 {{- if and (ne $v.mode "proxy") (not (include "garboard.selfManaged" .)) }}
   {{- $size := (lookup "apps/v1" "StatefulSet" .Release.Namespace (include "garboard.name" .)).spec | default dict | dig "replicas" 0 | int }}
   {{- if and $size (ne $size (include "garboard.replicas" . | int)) }}

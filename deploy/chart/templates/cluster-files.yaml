@@ -14,7 +14,7 @@
   {{- $id := list ($v.restore).id ($v.continueFrom).id | toJson | sha256sum | trunc 16 | print "disposable-" }}
   {{- $_ := set $events "continue-from" (dict "id" $id "member" (($v.continueFrom).member | default (print $name "-0"))) }}
 {{- end -}}
-# Running members follow these files.
+# Running members reload these files when they change.
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -2,7 +2,7 @@
 {{- $size := include "garboard.replicas" . }}
 {{- $hosts := include "garboard.memberHosts" (list . (include "garboard.maxReplicas" .)) | splitList "," -}}
 # A member leaves its cluster when its Pod is deleted, if these files do not name it. By themselves they change nothing.
-# They come first because the kubelet does not update the volumes of a Pod that is being deleted.
+# A hook writes them before the upgrade, because the kubelet does not update the volumes of a Pod that is being deleted.
 apiVersion: v1
 kind: ConfigMap
 {{ include "garboard.hookMetadata" (list . "leave" "pre-install,pre-upgrade,pre-rollback" 2) }}
@@ -10,7 +10,7 @@ data:
   main-next.yaml: "initial-cluster: {{ include "garboard.initialCluster" (list . 2380) }}"
   events-next.yaml: "initial-cluster: {{ include "garboard.initialCluster" (list . 2480) }}"
 {{- $job := dict "root" . "name" "leave" "weight" 3 "command" (concat (list "sh" "-c" (.Files.Get "files/await-leave") "await-leave" $size) $hosts) }}
-{{- /* Setting, correcting or cancelling a recovery restarts no Pod. Where there is no cluster to ask, it is checked like any upgrade. */}}
+{{- /* Setting, correcting or cancelling a recovery restarts no Pod. If lookup has no cluster, such an upgrade is checked like any other. */}}
 {{- $force := .Values.forceRollout | default false }}
 {{- $files := include (print .Template.BasePath "/cluster-files.yaml") . | fromYaml }}
 {{- with lookup "v1" "ConfigMap" .Release.Namespace $files.metadata.name }}

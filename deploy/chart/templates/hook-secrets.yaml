@@ -32,7 +32,7 @@ rules:
       - {{ $name }}-{{ . }}
       {{- end }}
   - {apiGroups: [""], resources: [secrets], verbs: [get], resourceNames: {{ list (print $name "-ca") (print $name "-keys") $tokens | compact | toJson }}}
-  # To see whether data exists before it makes keys.
+  # The hook checks for existing data before it generates keys.
   - {apiGroups: [""], resources: [configmaps], verbs: [get], resourceNames: [{{ quote $name }}]}
   - {apiGroups: [apps], resources: [deployments], verbs: [get], resourceNames: [{{ quote $name }}]}
   - apiGroups: [""]

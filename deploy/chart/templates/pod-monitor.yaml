@@ -8,7 +8,7 @@ metadata:
 spec:
   selector: {matchLabels: {{ include "garboard.selector" . }}}
   podMetricsEndpoints:
-    # Alerts take a job for one cluster, and etcd's look for "etcd" in its name.
+    # The alert rules treat each job as one cluster, and etcd's rules match job names that contain "etcd".
     {{- range .Values.events.enabled | ternary (list "main" "events") (list "main") }}
     - port: {{ . }}-metrics
       relabelings: [{targetLabel: job, replacement: {{ $.Release.Namespace }}/{{ include "garboard.name" $ }}-etcd-{{ . }}}]

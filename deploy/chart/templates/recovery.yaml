@@ -26,5 +26,5 @@ metadata:
   labels: {{ include "garboard.labels" . }}
   annotations: {secrets: {{ compact $secrets | uniq | join " " | quote }}}
 data:
-  {{- /* A recovery wants the newest state, whatever was decided before. */}}
+  {{- /* Omit the one-time settings: a recovery should restore the newest state. */}}
   values.yaml: {{ omit .Values "global" "restore" "continueFrom" "forceRollout" | toYaml | b64enc }}

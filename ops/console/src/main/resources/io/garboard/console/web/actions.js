@@ -1,4 +1,4 @@
-// Does to a cluster what one does by hand, after a question, and tells the command line that does the same.
+// The Actions view: runs a maintenance operation after a confirmation, and shows the equivalent command.
 import { ask } from './api.js';
 import { COMMANDS, nameOf } from './commands.js';
 import { html, renew } from './dom.js';
@@ -82,7 +82,7 @@ function card(action, confirm, refresh) {
       const answer = await ask(action.path, action.body?.(value), PATIENCE_MILLIS);
       const told = typeof answer === 'string' ? answer : answer.value;
       outcome.textContent = told ? `Done: ${told}` : 'Done.';
-      refresh().catch(() => {}); // it is done all the same
+      refresh().catch(() => {}); // the action has succeeded even if the refresh fails
     } catch (error) {
       outcome.textContent = `Failed: ${error.message}`;
     } finally {

@@ -1,4 +1,4 @@
-// Who reads and writes what at this moment, and which requests took long.
+// The Activity view: current requests by client and resource, and slow requests.
 import { ask } from './api.js';
 import { html, renew } from './dom.js';
 import { duration, moment, rate } from './format.js';

@@ -1,18 +1,18 @@
-// Asks the member that served the page. The token is kept here and nowhere else, so a reload forgets it.
+// Calls the member that served the page. The token is kept only in memory, so a reload signs the user out.
 const NOT_PERMITTED = /user name is empty|invalid auth token|permission denied/;
 const SIGN_IN = '/v3/auth/authenticate';
 
 let token = '';
 
-/** Who asks has to sign in, or lacks the right. The page says so by itself: it listens for the event "refused". */
+/** The user must sign in, or lacks permission. Callers need not report it: main.js handles the "refused" event. */
 export class Refused extends Error {}
 
 export async function ask(path, body = {}, timeoutMillis = 30_000) {
   const used = token;
-  // With the origin: fetch rejects a relative URL if the page was opened with credentials in its own.
+  // Use an absolute URL: fetch rejects a relative one if the page's URL contains credentials.
   const response = await fetch(location.origin + path, {
     method: 'POST',
-    // Authorization is the browser's, for the console token.
+    // The browser uses the Authorization header for the console token, so the user's token needs another.
     headers: { 'Content-Type': 'application/json', ...(token && { 'Grpc-Metadata-Token': token }) },
     body: JSON.stringify(body),
     signal: AbortSignal.timeout(timeoutMillis),
@@ -27,7 +27,7 @@ export async function ask(path, body = {}, timeoutMillis = 30_000) {
   }
   const message = messageIn(text) || `This member returned HTTP status ${response.status}.`;
   if (response.status === 401 || NOT_PERMITTED.test(message)) {
-    // Somebody who has signed in meanwhile need not do so again.
+    // Do not prompt again if the user has signed in since this request was sent.
     if (used === token) {
       dispatchEvent(new CustomEvent('refused', { detail: message }));
     }
@@ -45,6 +45,6 @@ function messageIn(text) {
   try {
     return JSON.parse(text).message;
   } catch {
-    return text; // from a proxy in between
+    return text; // not JSON, such as a reverse proxy's error page
   }
 }

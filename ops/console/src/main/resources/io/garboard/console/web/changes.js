@@ -1,4 +1,4 @@
-// What changes under a prefix, as it happens.
+// The Changes view: a live list of writes under a prefix.
 import { ask } from './api.js';
 import { html, renew } from './dom.js';
 import { bytes, count, plural } from './format.js';

@@ -1,4 +1,4 @@
-// One line over time, between its least and its greatest value.
+// A line chart over time, scaled from its minimum to its maximum.
 import { html, svg } from './dom.js';
 import { moment } from './format.js';
 

@@ -1,4 +1,4 @@
-// The start page: what is not well and what to do about it, the members, and what else one wants to know.
+// The start page: problems and their remedies, the members, and facts about the cluster.
 import { ask } from './api.js';
 import { html, renew } from './dom.js';
 import { bytes, plural } from './format.js';
@@ -26,7 +26,7 @@ export function cluster(page) {
   return async () => {
     const overview = await ask('/v3/console/overview');
     const wrong = overview.findings ?? [];
-    // A member that has only just failed is not on the list yet.
+    // A member that has only just failed is not in the list of problems yet.
     const whole = (overview.members ?? []).every(({ role }) => role && role !== 'WAITING');
     renew(title, wrong.length ? plural(wrong.length, 'problem', 'problems') : whole ? 'Healthy' : 'A member is missing');
     renew(findings, ...wrong.map(finding));

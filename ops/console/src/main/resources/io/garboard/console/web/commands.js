@@ -1,4 +1,4 @@
-// What can be done to a cluster by hand: by which request, and by which command line.
+// The maintenance operations, each with its API request and its equivalent command.
 import { plural } from './format.js';
 
 const decimal = (id) => BigInt(`0x${id}`).toString();
@@ -6,8 +6,8 @@ export const nameOf = (member) => member.name || member.id;
 const leaderOf = (members) => members.find((member) => member.role === 'LEADER');
 
 /**
- * With `members` it is done to one of those that this finds, and `none` says why there may be none to choose. With
- * `revision` it takes one. `effect` says what will happen.
+ * `members` returns the members that an operation can target, and `none` is the message if there are none.
+ * `revision` marks an operation that takes a revision. `effect` returns the text of the confirmation.
  */
 export const COMMANDS = [
   {

@@ -1,5 +1,5 @@
 // The differences between two texts, line by line.
-// 16 MB and a fifth of a second. Beyond that all between the first difference and the last counts as changed.
+// Caps the LCS table at 16 MB and about 0.2 s. Beyond it, all lines from the first difference to the last count as changed.
 const MOST_CELLS = 4_000_000;
 
 /** Lines in order, each with a mark: ' ' in both, '-' only before, '+' only after. */

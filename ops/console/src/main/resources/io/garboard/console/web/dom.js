@@ -1,4 +1,4 @@
-// Makes elements. Whatever is said in them is text, never markup: keys and names are chosen by others.
+// Creates DOM elements. Strings become text, never markup, because keys and names are untrusted.
 const SVG = 'http://www.w3.org/2000/svg';
 
 export const html = (tag, attributes, ...children) => furnish(document.createElement(tag), attributes, children);
@@ -17,8 +17,8 @@ function furnish(element, attributes, children) {
 }
 
 /**
- * Replaces only those children that have changed, and keeps the focus on the same link: figures come every other
- * second, and who reads, selects or tabs through them must not lose the place. Live regions stay silent if nothing is
+ * Replaces only those children that have changed, and keeps the focus on the same link: views refresh every other
+ * second, and the user must not lose the selection or the keyboard position. Live regions stay silent if nothing is
  * new.
  */
 export function renew(parent, ...children) {

@@ -1,4 +1,4 @@
-// Numbers with their units and times, as the reader's own language writes them.
+// Formats numbers, units and times in the user's locale.
 const integer = new Intl.NumberFormat(undefined, { maximumFractionDigits: 0 });
 const decimal = new Intl.NumberFormat(undefined, { maximumFractionDigits: 1 });
 const fine = new Intl.NumberFormat(undefined, { maximumSignificantDigits: 2 });

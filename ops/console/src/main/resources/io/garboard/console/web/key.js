@@ -1,4 +1,4 @@
-// Keys are bytes. Fields and addresses have them as text, with \xNN for what is not readable and for a backslash.
+// Converts between binary keys and their text in input fields and URLs, with \xNN for unprintable bytes and backslashes.
 const hex = (byte) => `\\x${byte.toString(16).padStart(2, '0')}`;
 
 export function textOfKey(base64) {

@@ -1,4 +1,4 @@
-// Opens the view that the address names, and has it ask again for as long as somebody looks.
+// Opens the view that the URL names, and refreshes it while the page is visible.
 import { Refused, signIn } from './api.js';
 import { html, renew } from './dom.js';
 import { time } from './format.js';
@@ -9,8 +9,8 @@ import { cluster } from './cluster.js';
 import { object } from './object.js';
 import { space } from './space.js';
 
-// Each fills a section, given what follows its name in the address, and returns what asks for its data and shows them.
-// That resolves to the milliseconds after which to ask again, or to nothing.
+// A view takes a section element and the rest of the URL fragment, and returns a function that fetches and renders its data.
+// That function resolves to the milliseconds until the next refresh, or to undefined for no refresh.
 const views = { cluster, space, activity, changes, object, actions };
 const RETRY_MILLIS = 5_000;
 
@@ -26,7 +26,7 @@ const [clock, updated, pause, trouble, place, form, refusal] = [
 
 let current = null;
 let timer = 0;
-let answered = 0; // when the view that is open was last answered
+let answered = 0; // time of the open view's last response
 
 function open() {
   const [, word, argument] = location.hash.match(/^#?([^/]*)\/?(.*)$/);
@@ -60,7 +60,7 @@ async function update(view, before) {
   if (view !== current) {
     return;
   }
-  // The view before stays until there is something to show instead, so that nothing flickers.
+  // Keep the previous view until the new one has content, to avoid flicker.
   if (!view.section.isConnected) {
     place.replaceChildren(...(message ? [] : [view.section]));
     if (before && !message) {
@@ -83,7 +83,7 @@ async function update(view, before) {
 }
 
 const resting = () => document.hidden || pause.checked || !form.hidden;
-const resume = () => resting() || clock.hidden || update(current); // without the clock it was asked once, for good
+const resume = () => resting() || clock.hidden || update(current); // a view without a clock is loaded only once
 
 function decoded(text) {
   try {

@@ -5,7 +5,7 @@ import { html } from './dom.js';
 import { bytes, plural } from './format.js';
 import { keyOfText, linkToObject } from './key.js';
 
-const VERSIONS_MAX = 100; // that a member tells
+const VERSIONS_MAX = 100; // the most versions that a member returns
 const CONTEXT = 3; // unchanged lines around a change
 
 export function object(page, key) {
@@ -29,7 +29,7 @@ export function object(page, key) {
     const before = location.hash;
     location.hash = linkToObject(field.value.trim());
     if (location.hash === before) {
-      dispatchEvent(new Event('hashchange')); // the same object, as it is by now
+      dispatchEvent(new Event('hashchange')); // the URL is unchanged, so reload the object explicitly
     }
   }
 
@@ -56,7 +56,7 @@ function shown(key, { resource, namespace, name, secret, versions = [] }) {
     ];
   }
   const path = [resource, namespace, name].filter(Boolean).join('/');
-  // By name, a namespace or a definition would bring all its objects back to that revision too.
+  // Undeleting a namespace or a CRD by name would also revert all its objects, so those are selected by key.
   const byName =
     key.startsWith('/registry/') && /^(?!namespaces\/|customresourcedefinitions\.)[a-z][\w.-]*(\/[\w.:-]+){1,2}$/.test(path);
   const target = byName ? path : `--key=${quoted(key)}`;
@@ -85,7 +85,7 @@ function shown(key, { resource, namespace, name, secret, versions = [] }) {
   ];
 }
 
-// For a shell: whoever writes a key must not get a command run.
+// Shell quoting, so that a crafted key cannot inject a command.
 const quoted = (text) => `'${text.replaceAll("'", "'\\''")}'`;
 
 function heading({ revision, version, bytes: size, lease }) {
@@ -93,7 +93,7 @@ function heading({ revision, version, bytes: size, lease }) {
   return `Revision ${revision}: ${state}${lease ? `, lease ${lease}` : ''}`;
 }
 
-// Compared only when it is opened: there may be a hundred of a megabyte each.
+// Computes the diff only when the version is expanded: there may be 100 versions of a megabyte each.
 function openable(version, before, open, command) {
   const details = html('details', { class: 'version', toggle: fill }, html('summary', {}, heading(version)));
   details.open = open;

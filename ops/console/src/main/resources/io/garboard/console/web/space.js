@@ -1,4 +1,4 @@
-// What fills the store: by resource, then by namespace, the objects that stand out, and how it has grown.
+// The Space view: usage by resource and namespace, the largest and most written objects, and growth over time.
 import { ask } from './api.js';
 import { chart } from './chart.js';
 import { html, renew } from './dom.js';
@@ -13,7 +13,7 @@ const MEASURES = {
   writes: { name: 'Writes', as: count },
 };
 
-let measure = 'bytes'; // is kept when one goes into a resource and back
+let measure = 'bytes'; // persists while the user opens a resource and goes back
 
 export function space(page, resource) {
   const part = resource ? 'namespace' : 'resource';

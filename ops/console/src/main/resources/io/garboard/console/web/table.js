@@ -1,12 +1,12 @@
-// A table that is sorted by the column whose head is pressed, and otherwise stays as its rows come.
+// A table that sorts by the clicked column header, and otherwise keeps the rows' order.
 import { html, renew } from './dom.js';
 import { plural } from './format.js';
 
 const FIRST = 15;
 
 /**
- * A column has a name and `of`, which takes its value from a row. Those of numbers also have `as`, which writes it out,
- * and perhaps `bar`, to compare them at a glance; `link` gives the address that a text leads to.
+ * A column has a name and `of`, which takes its value from a row. Numeric columns also have `as`, which formats it,
+ * and optionally `bar`, which draws it as a bar. `link` returns the URL that a text cell links to.
  */
 export function table(caption, columns, none = 'None.') {
   const heads = columns.map((column) =>

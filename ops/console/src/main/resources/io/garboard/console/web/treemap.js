@@ -1,4 +1,4 @@
-// Draws amounts as areas. For eyes and pointers only: the table beside it says and links the same.
+// Draws a treemap. It is hidden from screen readers, since the table beside it has the same data and links.
 import { svg } from './dom.js';
 
 const CHAR_WIDTH = 7.8;
@@ -26,7 +26,7 @@ export function treemap() {
   };
 }
 
-// An <svg> of its own for each, because that cuts off what does not fit.
+// Each area is a nested <svg>, which clips labels that do not fit.
 function area({ x0, y0, x1, y1, data }) {
   const [width, height] = [x1 - x0, y1 - y0];
   const room = Math.floor((width - 10) / CHAR_WIDTH);
