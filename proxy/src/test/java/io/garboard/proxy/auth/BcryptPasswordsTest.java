@@ -3,6 +3,7 @@ package io.garboard.proxy.auth;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 
 class BcryptPasswordsTest {
@@ -17,5 +18,16 @@ class BcryptPasswordsTest {
         assertThat(passwords.matches("password", hash)).isFalse();
         assertThat(passwords.matches("", new byte[0])).isFalse();
         assertThat(passwords.hash("pässword")).isNotEqualTo(hash);
+    }
+
+    @Test
+    void aMalformedHashMatchesNothing() {
+        byte[] hash = passwords.hash("");
+        for (int i = 0; i < hash.length; i++) {
+            byte[] changed = hash.clone();
+            changed[i] = -1;
+            assertThat(passwords.matches("", changed)).isFalse();
+            assertThat(passwords.matches("", Arrays.copyOf(hash, i))).isFalse();
+        }
     }
 }

@@ -4,6 +4,7 @@ import static io.garboard.core.service.RequestContext.INTERNAL;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.garboard.core.auth.PlainPasswords;
 import io.garboard.core.error.EtcdError;
 import io.garboard.core.service.AnswerRoom;
 import io.garboard.core.service.Caller;
@@ -35,6 +36,7 @@ import io.garboard.etcd.wire.RangeResponse;
 import io.garboard.etcd.wire.WatchResponse;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -278,5 +280,53 @@ class AuthTest {
                 .build();
         assertThat(refusal(first.auth()::authenticate, with(null), old)).isEqualTo(EtcdError.AUTH_FAILED);
         assertThat(refusal(first.kv()::put, login("alice", "b"), put(OWN))).isNull();
+    }
+
+    private @Nullable EtcdError setHash(RequestContext caller, String user, String hash) {
+        return refusal(
+                first.auth()::userChangePassword,
+                caller,
+                AuthUserChangePasswordRequest.newBuilder()
+                        .setName(user)
+                        .setHashedPassword(hash)
+                        .build());
+    }
+
+    private List<String> acceptedPasswords() {
+        return List.of("", "a", "b").stream()
+                .filter(password -> refusal(
+                                first.auth()::authenticate,
+                                with(null),
+                                AuthenticateRequest.newBuilder()
+                                        .setName("alice")
+                                        .setPassword(password)
+                                        .build())
+                        == null)
+                .toList();
+    }
+
+    @Test
+    void aChangeWithoutAPasswordStoresTheGivenHash() {
+        RequestContext root = login("root", "r");
+        String hash = Base64.getEncoder()
+                .encodeToString(PlainPasswords.CONFIG.passwords().hash("b"));
+        assertThat(setHash(login("alice", "a"), "root", hash)).isEqualTo(EtcdError.PERMISSION_DENIED);
+
+        assertThat(setHash(root, "alice", hash + "\n")).isNull();
+        assertThat(acceptedPasswords()).containsExactly("b");
+
+        assertThat(setHash(root, "alice", "")).isNull();
+        assertThat(acceptedPasswords()).isEmpty();
+    }
+
+    @Test
+    void aChangeWithInvalidBase64IsRefused() {
+        RequestContext root = login("root", "r");
+        for (String hash : List.of("$2a$", "YQ", "Y===", "YQ==YQ==")) {
+            assertThat(setHash(root, "alice", hash)).as(hash).isEqualTo(EtcdError.NO_PASSWORD_USER);
+        }
+        assertThat(setHash(root, "nobody", "$")).isEqualTo(EtcdError.USER_NOT_FOUND);
+        assertThat(setHash(login("alice", "a"), "nobody", "$")).isEqualTo(EtcdError.PERMISSION_DENIED);
+        assertThat(acceptedPasswords()).containsExactly("a");
     }
 }

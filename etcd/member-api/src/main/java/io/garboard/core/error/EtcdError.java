@@ -79,6 +79,8 @@ public enum EtcdError {
     /** Like the next one without a code of its own: etcd hands on what its libraries say. */
     PASSWORD_TOO_LONG(UNKNOWN, "bcrypt: password length exceeds 72 bytes"),
     CANNOT_SIGN_TOKEN(UNKNOWN, "auth: token signing attempted with verify-only key"),
+    /** etcd's error for a password hash that is not base64, despite its text. */
+    NO_PASSWORD_USER(UNKNOWN, "auth: authentication failed, password was given for no password user"),
 
     NO_LEADER(UNAVAILABLE, "etcdserver: no leader"),
     LEADER_CHANGED(UNAVAILABLE, "etcdserver: leader changed"),

@@ -298,6 +298,10 @@ final class RaftAuthService implements AuthService {
             ResponseCallback<AuthUserChangePasswordResponse> callback) {
         ResponseCallback<ResponseHeader> done = callback.map(header ->
                 AuthUserChangePasswordResponse.newBuilder().setHeader(header).build());
+        if (request.getPassword().isEmpty()) {
+            changeHash(context, request, done);
+            return;
+        }
         AuthUserChangePasswordRequest.Builder changed =
                 request.toBuilder().clearPassword().clearHashedPassword();
         hash(
@@ -306,6 +310,41 @@ final class RaftAuthService implements AuthService {
                 callback,
                 hash -> change(
                         context, AuthChange.newBuilder().setChangePassword(changed.setHashedPassword(hash)), done));
+    }
+
+    /** Stores the client's own hash, as etcd does. An empty hash matches no password. */
+    private void changeHash(
+            RequestContext context, AuthUserChangePasswordRequest request, ResponseCallback<ResponseHeader> done) {
+        // Go's base64 decoder skips line breaks.
+        String hash = request.getHashedPassword().replace("\r", "").replace("\n", "");
+        AuthUserChangePasswordRequest.Builder changed = request.toBuilder().clearHashedPassword();
+        if (isPaddedBase64(hash)) {
+            change(context, AuthChange.newBuilder().setChangePassword(changed.setHashedPassword(hash)), done);
+            return;
+        }
+        // Invalid base64 must not reach the WAL: it would halt every member's apply loop.
+        proposals.readIndex(done, () -> {
+            EtcdError refusal = authorization.refusesAdministration(context);
+            User user = authorization.state().users().get(request.getName());
+            if (refusal != null) {
+                done.fail(refusal);
+            } else if (user == null) {
+                done.fail(EtcdError.USER_NOT_FOUND);
+            } else if (user.getOptions().getNoPassword()) {
+                change(context, AuthChange.newBuilder().setChangePassword(changed), done);
+            } else {
+                done.fail(EtcdError.NO_PASSWORD_USER);
+            }
+        });
+    }
+
+    private static boolean isPaddedBase64(String text) {
+        try {
+            var unused = Base64.getDecoder().decode(text);
+            return text.length() % 4 == 0;
+        } catch (IllegalArgumentException e) {
+            return false;
+        }
     }
 
     @Override

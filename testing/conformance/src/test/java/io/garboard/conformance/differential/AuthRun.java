@@ -7,9 +7,12 @@ import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.garboard.conformance.harness.ServerKind;
 import io.garboard.etcd.auth.UserAddOptions;
+import io.garboard.etcd.rpc.AuthEnableRequest;
 import io.garboard.etcd.rpc.AuthGrpc;
 import io.garboard.etcd.rpc.AuthUserAddRequest;
+import io.garboard.etcd.rpc.AuthUserChangePasswordRequest;
 import io.garboard.etcd.rpc.AuthUserGrantRoleRequest;
+import io.garboard.etcd.rpc.AuthenticateRequest;
 import io.garboard.etcd.rpc.AuthenticateResponse;
 import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.etcd.rpc.WatchCreateRequest;
@@ -87,6 +90,38 @@ final class AuthRun implements AutoCloseable {
         System.out.println("answers to users with rights of their own: " + answers);
     }
 
+    /** Changes passwords by {@code hashedPassword} alone, and compares which logins succeed. */
+    void changeHashes(List<String> hashes) {
+        addRoot();
+        for (String user : List.of("alice", "passwordless")) {
+            call(
+                    "",
+                    Call.of(
+                            AuthGrpc.getUserAddMethod(),
+                            AuthUserAddRequest.newBuilder()
+                                    .setName(user)
+                                    .setPassword("one")
+                                    .setOptions(UserAddOptions.newBuilder().setNoPassword(user.equals("passwordless")))
+                                    .build()));
+        }
+        call("", Call.of(AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.getDefaultInstance()));
+        login(AuthGenerator.ROOT, "one");
+        assertThat(tokens).containsKey(AuthGenerator.ROOT);
+        for (String hash : hashes) {
+            for (String user : List.of("alice", "passwordless", "unknown")) {
+                call(
+                        AuthGenerator.ROOT,
+                        Call.of(
+                                AuthGrpc.getUserChangePasswordMethod(),
+                                AuthUserChangePasswordRequest.newBuilder()
+                                        .setName(user)
+                                        .setHashedPassword(hash)
+                                        .build()));
+                List.of("", "one", "two").forEach(password -> login(user, password));
+            }
+        }
+    }
+
     private void addRoot() {
         call(
                 "",
@@ -139,7 +174,16 @@ final class AuthRun implements AutoCloseable {
     }
 
     private void login(String user) {
-        Call<?, ?> call = Call.of(AuthGrpc.getAuthenticateMethod(), users.login(user));
+        login(user, users.login(user).getPassword());
+    }
+
+    private void login(String user, String password) {
+        Call<?, ?> call = Call.of(
+                AuthGrpc.getAuthenticateMethod(),
+                AuthenticateRequest.newBuilder()
+                        .setName(user)
+                        .setPassword(password)
+                        .build());
         remember(call.toString());
         Outcomes outcomes = new Outcomes(
                 call.on(etcd.client().channel()), call.on(other.client().channel()));
