@@ -102,14 +102,7 @@ final class Database {
      * commits to the write-ahead file without forcing it (synchronous = NORMAL).
      */
     Connection openWriter() throws SQLException, IOException {
-        if (StorageFiles.hasFailedForce(directory)) {
-            // All that was not forced is in it, or will be moved from it once more.
-            if (!Files.notExists(wal())) {
-                StorageFiles.writeBack(wal(), Long.MAX_VALUE);
-            }
-            force();
-            StorageFiles.forgetFailedForce(directory);
-        }
+        repairFailedForce();
         SQLiteConfig config = config(WRITER_CACHE_KIB);
         config.setJournalMode(SQLiteConfig.JournalMode.WAL);
         Connection connection = connect(file, config);
@@ -162,6 +155,18 @@ final class Database {
     /** To be called when a force has failed; the next writer puts it in order. */
     void noteFailedForce() {
         StorageFiles.noteFailedForce(directory);
+    }
+
+    /** Rewrites the WAL after a failed fsync, since the next fsync would skip the pages that failed. */
+    void repairFailedForce() throws IOException {
+        if (StorageFiles.hasFailedForce(directory)) {
+            // All that was not forced is in it, or will be moved from it once more.
+            if (!Files.notExists(wal())) {
+                StorageFiles.writeBack(wal(), Long.MAX_VALUE);
+            }
+            force();
+            StorageFiles.forgetFailedForce(directory);
+        }
     }
 
     /**

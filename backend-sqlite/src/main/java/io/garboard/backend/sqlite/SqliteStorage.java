@@ -78,8 +78,9 @@ final class SqliteStorage implements StateMachineStorage {
         synchronized (commitLock) {
             checkOpen();
             if (!batch.isEmpty()) {
-                size = write(writer -> writer.commit(batch, size));
+                // The checkpoint comes first, because a commit that throws must have applied nothing.
                 keepWalShort();
+                size = write(writer -> writer.commit(batch, size));
             }
         }
     }
@@ -162,6 +163,7 @@ final class SqliteStorage implements StateMachineStorage {
 
     private void force() throws StorageException {
         try {
+            database.repairFailedForce();
             database.force();
         } catch (IOException e) {
             database.noteFailedForce();

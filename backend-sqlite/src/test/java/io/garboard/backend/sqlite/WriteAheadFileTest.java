@@ -7,8 +7,10 @@ import io.garboard.spi.storage.RowCursor;
 import io.garboard.spi.storage.StateMachineStorage;
 import io.garboard.spi.storage.StorageConfig;
 import io.garboard.spi.storage.StorageException;
+import io.garboard.spi.storage.StorageFiles;
 import io.garboard.spi.storage.Table;
 import io.garboard.spi.storage.WriteBatch;
+import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -89,6 +91,29 @@ class WriteAheadFileTest {
                 }
                 assertThat(cursor.next()).isFalse();
             }
+        }
+    }
+
+    /** A checkpoint can fail, and a failed commit must have applied nothing. */
+    @Test
+    void aCheckpointPrecedesTheBatch() throws Exception {
+        try (StateMachineStorage storage = open();
+                RandomAccessFile wal =
+                        new RandomAccessFile(directory.resolve("data.db-wal").toFile(), "rw")) {
+            putMegabyte(storage, 0);
+            wal.setLength(200L << 20);
+            putMegabyte(storage, 1);
+            assertThat(wal.length()).isBetween(1L << 20, 2L << 20);
+        }
+    }
+
+    @Test
+    void aSyncRepairsAFailedFsync() throws Exception {
+        try (StateMachineStorage storage = open()) {
+            putMegabyte(storage, 0);
+            StorageFiles.noteFailedForce(directory);
+            storage.sync();
+            assertThat(StorageFiles.hasFailedForce(directory)).isFalse();
         }
     }
 
