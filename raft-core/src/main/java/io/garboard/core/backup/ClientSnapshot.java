@@ -149,7 +149,7 @@ final class ClientSnapshot implements SnapshotStream {
 
     @Override
     public synchronized boolean isComplete() {
-        return allRead && ready.isEmpty();
+        return allRead && ready.isEmpty() && failure == null;
     }
 
     @Override
@@ -166,7 +166,7 @@ final class ClientSnapshot implements SnapshotStream {
     void end(@Nullable EtcdError why) {
         boolean tell;
         synchronized (this) {
-            tell = why != null && !closed && !allRead;
+            tell = why != null && !closed && !isComplete();
             closed = true;
             failure = tell ? why : failure;
             ready.clear();
@@ -284,8 +284,8 @@ final class ClientSnapshot implements SnapshotStream {
             return false;
         }
         EngineView opened = storage.openEngineView();
-        compactRevision = LoadedKeySpace.scheduledCompactRevision(opened.view());
         reading = begin(opened, BoltWriter.measure());
+        compactRevision = LoadedKeySpace.scheduledCompactRevision(opened.view());
         worker.executeAfter(SECOND_NANOS, this::watch);
         return true;
     }

@@ -343,9 +343,9 @@ public final class SavedState implements Closeable {
             database.read(bucket, (key, value) -> {
                 boolean isKey = bucket.equals(Tables.KEY.name());
                 boolean isVersion = bucket.equals(Tables.CLUSTER.name()) && ClusterMembership.isVersion(key);
-                if (!isVersion
-                        && !bucket.equals(Tables.ALARM.name())
-                        && !new String(key, US_ASCII).equals(EncryptionStore.ROW_KEY)) {
+                boolean isEncryption =
+                        bucket.equals(Tables.META.name()) && new String(key, US_ASCII).equals(EncryptionStore.ROW_KEY);
+                if (!isVersion && !bucket.equals(Tables.ALARM.name()) && !isEncryption) {
                     byte[] row = isKey ? rewriting.rewrite(bytes(value)) : bytes(value);
                     writer.put(key, row.length).put(row);
                 }

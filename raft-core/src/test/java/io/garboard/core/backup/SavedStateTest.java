@@ -392,4 +392,43 @@ class SavedStateTest {
             assertThatThrownBy(() -> SavedState.open(file, skipHash)).hasMessageContaining(text);
         }
     }
+
+    @Test
+    void aFailedFirstReadClosesTheView() throws Exception {
+        WriteBatch batch = new WriteBatch();
+        batch.put(Tables.META, "scheduledCompactRev".getBytes(US_ASCII), new byte[1]);
+        engine.commit(batch);
+        SnapshotStream stream = snapshots().open(() -> 0, 0, () -> {});
+        threads.runAll();
+
+        assertThat(stream.failure()).isEqualTo(EtcdError.STOPPED);
+        assertThat(engine.openViews()).isZero();
+    }
+
+    @Test
+    void aStreamThatDropsItsLastChunksFails() throws Exception {
+        ClientSnapshot stream = (ClientSnapshot) snapshots().open(() -> 0, REVISIONS, () -> {});
+        threads.runAll();
+        stream.end(EtcdError.STOPPED);
+
+        assertThat(stream.isComplete()).isFalse();
+        assertThat(stream.failure()).isEqualTo(EtcdError.STOPPED);
+    }
+
+    @Test
+    void aCopyKeepsAUserNamedLikeTheEncryptionRow() throws Exception {
+        ByteString name = ByteString.copyFromUtf8("garboardEncryption");
+        WriteBatch batch = new WriteBatch();
+        batch.put(Tables.AUTH_USERS, name.toByteArray(), new byte[0]);
+        batch.put(Tables.META, name.toByteArray(), new byte[0]);
+        engine.commit(batch);
+        Path copy = directory.resolve("copy");
+        try (SavedState state = SavedState.open(save(), false)) {
+            state.copy(copy, row -> row);
+        }
+        try (SavedState state = SavedState.open(copy, false)) {
+            assertThat(state.rows(Tables.AUTH_USERS)).containsKey(name);
+            assertThat(state.rows(Tables.META)).doesNotContainKey(name);
+        }
+    }
 }
