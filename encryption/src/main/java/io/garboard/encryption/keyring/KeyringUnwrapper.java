@@ -66,7 +66,8 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
 
         /** Asks every minute, or every 1 to 10 seconds while the service is down. */
         public static Settings keepingFor(long keepMillis) {
-            return new Settings(60_000, 1_000, 10_000, keepMillis);
+            // Only a poll renews the keys, so a short limit needs more frequent polls.
+            return new Settings(Math.max(1, Math.min(60_000, keepMillis / 2)), 1_000, 10_000, keepMillis);
         }
 
         public Settings {
@@ -290,7 +291,8 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
             unwrapMissing(present, polled);
         }
         expire();
-        return Math.max(1, Math.min(nextPollMillis, expiryMillis()) - clock.getAsLong());
+        long dueMillis = expired ? nextPollMillis : Math.min(nextPollMillis, expiryMillis());
+        return Math.max(1, dueMillis - clock.getAsLong());
     }
 
     private void poll(long nowMillis) {

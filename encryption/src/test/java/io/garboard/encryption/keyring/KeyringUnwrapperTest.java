@@ -161,7 +161,8 @@ final class KeyringUnwrapperTest {
 
     @Test
     void theStepBeforeTheTimeIsOverComesInTime() throws Exception {
-        KeyringUnwrapper brief = new KeyringUnwrapper(editor, KeyringUnwrapper.Settings.keepingFor(1500), () -> now);
+        KeyringUnwrapper brief =
+                new KeyringUnwrapper(editor, new KeyringUnwrapper.Settings(MINUTE, 1000, 10_000, 1500), () -> now);
         brief.accept(Keyrings.create(service, 1));
         assertThat(brief.step()).isEqualTo(1500);
     }
@@ -282,5 +283,24 @@ final class KeyringUnwrapperTest {
             held = unwrapped();
         }
         assertThat(held.unwrappedEpochs()).isEmpty();
+    }
+
+    @Test
+    void expiredKeysDoNotShortenTheBackoff() throws Exception {
+        unwrapper.accept(Keyrings.create(service, 1));
+        unwrapper.step();
+        service.failWith(Kind.UNAVAILABLE);
+        now += HOUR;
+        assertThat(unwrapper.step()).isEqualTo(1000);
+    }
+
+    @Test
+    void aHealthyServiceRenewsAShortLimit() throws Exception {
+        KeyringUnwrapper brief = new KeyringUnwrapper(editor, KeyringUnwrapper.Settings.keepingFor(1000), () -> now);
+        brief.accept(Keyrings.create(service, 1));
+        for (int i = 0; i < 10; i++) {
+            now += brief.step();
+            assertThat(brief.keyring()).isNotNull();
+        }
     }
 }
