@@ -95,13 +95,14 @@ final class UpstreamMonitor implements AutoCloseable {
             silences = new int[endpoints.size()];
         }
         int current = endpoints.current();
+        boolean wasSilent = silences[current] > 0;
         int best = -1;
         StatusResponse status = null;
         List<String> troubles = new ArrayList<>();
         for (int i = 0; i < endpoints.size() && (status == null || !serves(status)); i++) {
             int endpoint = (current + i) % endpoints.size();
             StatusResponse answer = ask(endpoint, troubles);
-            if (i == 0 && silences[current] == 1) {
+            if (i == 0 && !wasSilent && silences[current] == 1) {
                 // Once is no reason to go elsewhere, which ends all watches.
                 return answers;
             }
