@@ -103,13 +103,13 @@ public final class SelfManagedFlags {
         if (flags.bool(EXTERNAL)) {
             return external(file == null || Files.notExists(file) ? null : file);
         }
-        return file == null ? goal(flags, own) : read("--cluster-file", file);
+        return file == null ? goal(flags, own, true) : read("--cluster-file", file);
     }
 
     private ClusterGoal external(@Nullable Path file) throws ConfigException {
         FlagValues values = file == null ? null : values("--cluster-file", file);
         ClusterGoal goal =
-                file == null || values == null ? goal(flags, own.alone()) : goal("--cluster-file", file, values);
+                file == null || values == null ? goal(flags, own.alone(), true) : goal("--cluster-file", file, values);
         if (!goal.authenticated()) {
             throw new ConfigException("--" + EXTERNAL + " needs https peer URLs and --peer-trusted-ca-file");
         } else if (goal.except(own.name()).size() == goal.members().size()) {
@@ -171,9 +171,9 @@ public final class SelfManagedFlags {
     private ClusterGoal goal(String source, Path file, FlagValues values) throws ConfigException {
         try {
             if (values.isExplicit("initial-cluster")) {
-                return goal(values, own.withMembers(values.string("initial-cluster")));
+                return goal(values, own.withMembers(values.string("initial-cluster")), file.equals(file()));
             } else if (flags.bool(EXTERNAL)) {
-                return goal(values, own.alone());
+                return goal(values, own.alone(), file.equals(file()));
             }
             throw new ConfigException("initial-cluster is missing");
         } catch (ConfigException e) {
@@ -181,7 +181,8 @@ public final class SelfManagedFlags {
         }
     }
 
-    private ClusterGoal goal(FlagValues values, InitialCluster cluster) throws ConfigException {
+    /** @param inEffect false for the leave file, which must not change {@link #hasEmptySetting} */
+    private ClusterGoal goal(FlagValues values, InitialCluster cluster, boolean inEffect) throws ConfigException {
         Map<String, List<String>> members = new TreeMap<>(cluster.members());
         if (members.containsKey(cluster.name())) {
             cluster.checkFounding();
@@ -192,7 +193,9 @@ public final class SelfManagedFlags {
         ClusterGoal.Restore restore = restore(values);
         boolean listed = !flags.bool(EXTERNAL) || values.isExplicit("initial-cluster");
         ClusterGoal.ContinueFrom continueFrom = continueFrom(values, listed ? members : null);
-        warnOfEmpty(values, restore != null, continueFrom != null);
+        if (inEffect) {
+            warnOfEmpty(values, restore != null, continueFrom != null);
+        }
         boolean encrypted = members.values().stream()
                 .flatMap(List::stream)
                 .allMatch(url -> url.startsWith("https:") || url.startsWith("unixs:"));

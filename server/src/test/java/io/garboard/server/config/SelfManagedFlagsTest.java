@@ -137,6 +137,8 @@ class SelfManagedFlagsTest {
         SelfManagedFlags flags =
                 load("--self-managed", "--backup-config=b", "--cluster-file=" + write(ALONE + "\n" + line));
         assertThat(flags.hasEmptySetting()).isEqualTo(reported);
+        flags.read("--leave-file", Files.writeString(directory.resolve("leave.yaml"), ALONE));
+        assertThat(flags.hasEmptySetting()).isEqualTo(reported);
 
         write(ALONE);
         assertThat(flags.read().restore()).isNull();
