@@ -2,6 +2,7 @@ package io.garboard.bench.server;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
@@ -44,8 +45,10 @@ public record ServerKind(
         if (!text.equals(OWN) && !text.equals(ENCRYPTED) && !text.equals(OWN + WITH_USERS)) {
             return parse(text);
         }
-        ServerKind own = parse(text + "=" + launcher + " server");
-        return new ServerKind(text, own.command, own.urls, own.flags, own.environment, text.equals(ENCRYPTED));
+        ServerKind own = parse(text + "=" + launcher);
+        List<String> command = new ArrayList<>(own.command);
+        command.add("server");
+        return new ServerKind(text, command, own.urls, own.flags, own.environment, text.equals(ENCRYPTED));
     }
 
     /** Parses {@code name=command with arguments} or {@code name=http://host:port,http://host:port}. */
