@@ -29,8 +29,14 @@ final class ObjectHistory {
 
     private final KeyReader keys;
     private final KubernetesPrefixes kubernetes;
+    private final long textCharsMax;
 
     ObjectHistory(KeyReader keys, KubernetesPrefixes kubernetes) {
+        this(keys, kubernetes, TEXT_CHARS_MAX);
+    }
+
+    ObjectHistory(KeyReader keys, KubernetesPrefixes kubernetes, long textCharsMax) {
+        this.textCharsMax = textCharsMax;
         this.kubernetes = kubernetes;
         this.keys = keys;
     }
@@ -43,7 +49,7 @@ final class ObjectHistory {
                 .setName(known.name());
         long revision = 0;
         long textChars = 0;
-        while (response.getVersionsCount() < VERSIONS_MAX && textChars < TEXT_CHARS_MAX) {
+        while (response.getVersionsCount() < VERSIONS_MAX && textChars < textCharsMax) {
             KeyValue row = rowAt(key, revision);
             if (row == null) {
                 break;

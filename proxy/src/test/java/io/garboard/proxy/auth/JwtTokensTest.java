@@ -138,4 +138,19 @@ class JwtTokensTest {
         assertThatThrownBy(() -> tokens("RS256", secret, null)).hasMessageContaining("PEM");
         assertThatThrownBy(() -> tokens("RS256", null, null)).hasMessageContaining("pub-key is missing");
     }
+
+    @Test
+    void longTokensEmptyTheCacheEarly() throws Exception {
+        JwtTokens tokens = tokens("HS256", null, pem("secret", "KEY", new byte[64]));
+        String token = String.valueOf(tokens.sign(ANN));
+        AuthInfo cached = tokens.verify(token);
+        assertThat(tokens.verify(token)).isSameAs(cached);
+
+        for (int i = 0; i < 130; i++) {
+            assertThat(tokens.verify(String.valueOf(tokens.sign(new AuthInfo("n".repeat(100_000), i)))))
+                    .isNotNull();
+        }
+
+        assertThat(tokens.verify(token)).isEqualTo(ANN).isNotSameAs(cached);
+    }
 }

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.garboard.core.watch.WatchRequestHandler.Request;
 import io.garboard.core.watch.WatchRequestHandler.RequestQueue;
+import io.garboard.etcd.rpc.WatchCreateRequest;
+import java.util.Collections;
 import org.junit.jupiter.api.Test;
 
 class WatchRequestHandlerTest {
@@ -32,5 +34,18 @@ class WatchRequestHandlerTest {
         requests.clear();
         requests.remove(shown);
         assertThat(requests.peek()).isNull();
+    }
+
+    @Test
+    void filters_count_towards_the_bytes() {
+        Request large = new Request.Create(WatchCreateRequest.newBuilder()
+                .addAllFiltersValue(Collections.nCopies(1_000, 0))
+                .build());
+        assertThat(requests.add(large)).isTrue();
+        assertThat(requests.add(FIRST)).isFalse();
+
+        requests.remove(large);
+
+        assertThat(requests.add(FIRST)).isTrue();
     }
 }

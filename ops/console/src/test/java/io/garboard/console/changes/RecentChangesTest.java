@@ -136,4 +136,12 @@ class RecentChangesTest {
         changes.close();
         assertThat(streams).allMatch(stream -> stream.closed);
     }
+
+    @Test
+    void aLongKeyIsCutShort() throws Exception {
+        changes.ask(PODS);
+        streams.get(0).happen("/registry/pods/" + "k".repeat(100_000), 5, 1);
+
+        assertThat(changes.ask(PODS).getChanges(0).getKey().size()).isEqualTo(2_048);
+    }
 }

@@ -111,4 +111,21 @@ class SpaceCountTest {
         assertThat(kinds.get(0).getBytes()).isBetween(1_000_000L, 1_060_000L);
         assertThat(kinds.get(0).getWrites()).isEqualTo(4_000);
     }
+
+    @Test
+    void longNamesAreCountedButNotAllKept() throws Exception {
+        FakeKv kv = new FakeKv();
+        for (int i = 0; i < 60; i++) {
+            kv.put("/registry/pods/" + "n".repeat(100_000) + i + "/pod", 1, 2);
+        }
+        SpaceCount count = new SpaceCount(KubernetesPrefixes.DEFAULT);
+
+        readInPages(new KeyReader(kv), 25, count);
+
+        assertThat(count.usage().stream().mapToLong(Usage::getKeys).sum()).isEqualTo(60);
+        assertThat(count.usage().stream().mapToLong(Usage::getSerializedSize).sum())
+                .isLessThan(3 << 20);
+        assertThat(count.largest().stream().map(object -> object.getKey().size()))
+                .containsOnly(2_048);
+    }
 }
