@@ -3,10 +3,12 @@ package io.garboard.encryption.member;
 import com.google.protobuf.ByteString;
 import io.garboard.core.command.EncryptionState;
 import io.garboard.core.encryption.rules.KeyPrefixes;
+import io.garboard.core.row.BoundedPage;
 import io.garboard.core.service.Answers;
 import io.garboard.core.service.KubernetesValue;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.RequestContext;
+import io.garboard.core.task.HeapShare;
 import io.garboard.core.task.MemberThreads;
 import io.garboard.core.task.Poller;
 import io.garboard.etcd.mvcc.KeyValue;
@@ -42,6 +44,7 @@ public final class ClearSecrets implements AutoCloseable {
     private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
     private static final long INTERVAL_MILLIS = 5_000;
     private static final int KEYS_PER_PAGE = 5_000;
+    private static final long PAGE_BYTES = HeapShare.of(64 << 20);
     /** A Secret can take a megabyte. */
     private static final int VALUES_PER_PAGE = 4;
     /** Bounds memory and the metric's series. Others are found once these are fixed. */
@@ -207,7 +210,9 @@ public final class ClearSecrets implements AutoCloseable {
             if (Thread.interrupted()) {
                 throw new InterruptedException();
             }
-            page = Answers.await(callback -> stored.range(RequestContext.INTERNAL, range.build(), callback));
+            BoundedPage rows = new BoundedPage(PAGE_BYTES);
+            page = rows.addTo(
+                    Answers.await(callback -> stored.range(RequestContext.INTERNAL, range.build(), rows, callback)));
             for (ByteString encoded : page.getKvsList()) {
                 KeyValue row = KeyValue.parseFrom(encoded);
                 if (test.test(row)) {

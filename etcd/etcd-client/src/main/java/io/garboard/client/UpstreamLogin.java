@@ -71,6 +71,16 @@ final class UpstreamLogin {
             }
 
             @Override
+            public @Nullable RangeRows rows() {
+                return listener.rows();
+            }
+
+            @Override
+            public int messageBytesMax() {
+                return listener.messageBytesMax();
+            }
+
+            @Override
             public boolean hasRoom() {
                 return listener.hasRoom();
             }

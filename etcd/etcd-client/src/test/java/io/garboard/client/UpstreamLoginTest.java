@@ -6,6 +6,7 @@ import com.google.protobuf.MessageLite;
 import io.garboard.client.UpstreamConfig.User;
 import io.garboard.client.UpstreamConnection.Opening;
 import io.garboard.core.error.EtcdError;
+import io.garboard.core.row.BoundedPage;
 import io.garboard.etcd.rpc.AuthenticateRequest;
 import io.garboard.etcd.rpc.AuthenticateResponse;
 import io.garboard.etcd.rpc.RangeRequest;
@@ -25,12 +26,15 @@ class UpstreamLoginTest {
     private final Queue<Runnable> logins = new ArrayDeque<>();
 
     private final UpstreamLogin login = new UpstreamLogin(new User("root", "secret"), this::etcd);
+    private final List<UpstreamCall.Listener> listeners = new ArrayList<>();
+    private final RangeRows rows = new RangeRows(new BoundedPage(1));
     private int tokens;
     private String password = "secret";
 
     /** Answers as an etcd with authentication on. */
     private void etcd(Opening opening, UpstreamCall.Listener listener, Consumer<UpstreamCall> opened) {
         assertThat(opening.own()).isFalse();
+        listeners.add(listener);
         if (opening.request() instanceof AuthenticateRequest request) {
             logins.add(() -> {
                 if (request.getPassword().equals(password)) {
@@ -74,6 +78,16 @@ class UpstreamLoginTest {
                 new UpstreamCall.Listener() {
                     @Override
                     public void message(byte[] message) {}
+
+                    @Override
+                    public RangeRows rows() {
+                        return rows;
+                    }
+
+                    @Override
+                    public int messageBytesMax() {
+                        return 7;
+                    }
 
                     @Override
                     public void ended(Status status, boolean unseen) {
@@ -124,5 +138,13 @@ class UpstreamLoginTest {
         call(true);
         logins.remove().run();
         assertThat(ends).hasSize(3).last().isEqualTo("");
+    }
+
+    @Test
+    void aCallKeepsItsMemoryBounds() {
+        call(true);
+
+        assertThat(listeners.get(0).rows()).isSameAs(rows);
+        assertThat(listeners.get(0).messageBytesMax()).isEqualTo(7);
     }
 }

@@ -2,6 +2,7 @@ package io.garboard.proxy.api;
 
 import com.google.protobuf.ByteString;
 import io.garboard.core.error.EtcdError;
+import io.garboard.core.row.BoundedPage;
 import io.garboard.core.row.KeyValueRow;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.RequestContext;
@@ -29,6 +30,7 @@ final class RangeReader {
     private static final int FEW_KEYS = 32;
 
     private static final int KEYS_AHEAD = 8192;
+    private static final long KEYS_AHEAD_BYTES = 1 << 20;
 
     private final KvService kv;
     private final RequestContext context;
@@ -50,6 +52,8 @@ final class RangeReader {
     private boolean isCountCostly;
     /** The keys from {@link #nextKey} on, as far as they are known. They let a page's range end with the page. */
     private List<ByteString> keysAhead = List.of();
+    /** Falls to what fitted, so that long keys are not fetched only to be dropped. */
+    private int keysAheadMax = KEYS_AHEAD;
 
     RangeReader(KvService kv, RequestContext context, RangeRequest range, int targetBytes) {
         this.kv = kv;
@@ -88,12 +92,14 @@ final class RangeReader {
 
     /** Reads the next page into an empty buffer. Without a buffer, the callback gets the rows. */
     void next(@Nullable RowBuffer buffer, ResponseCallback<List<ByteString>> callback) {
-        if (isCountCostly && keysAhead.size() <= pageKeys && pageKeys < KEYS_AHEAD / 4 && leftRows > 4L * pageKeys) {
+        if (isCountCostly && keysAhead.size() <= pageKeys && pageKeys < keysAheadMax / 4 && leftRows > 4L * pageKeys) {
             RangeRequest keys =
-                    request(Math.min(leftRows, KEYS_AHEAD)).setKeysOnly(true).build();
-            kv.range(context, keys, callback.<RangeResponse>then(response -> {
+                    request(Math.min(leftRows, keysAheadMax)).setKeysOnly(true).build();
+            BoundedPage page = new BoundedPage(KEYS_AHEAD_BYTES);
+            kv.range(context, keys, page, callback.<RangeResponse>then(response -> {
                 keysAhead = new ArrayList<>();
-                response.getKvsList().forEach(row -> keysAhead.add(KeyValueRow.keyOf(row)));
+                page.addTo(response).getKvsList().forEach(row -> keysAhead.add(KeyValueRow.keyOf(row)));
+                keysAheadMax = keysAhead.size();
                 read(buffer, callback);
             }));
         } else {

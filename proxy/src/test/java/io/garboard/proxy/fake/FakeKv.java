@@ -150,7 +150,8 @@ public final class FakeKv implements KvService {
             if (request.getLimit() > 0 && response.getKvsCount() == request.getLimit()) {
                 return response.setMore(true).build();
             }
-            response.addKvs(kv.toByteString());
+            KeyValue row = request.getKeysOnly() ? kv.toBuilder().clearValue().build() : kv;
+            response.addKvs(row.toByteString());
         }
         return response.build();
     }

@@ -81,7 +81,8 @@ public final class SimpleTokens {
     }
 
     void add(String user, ByteString hash, long index) {
-        sessions.put(hash, new Session(user, index, nanoClock.getAsLong()));
+        // Each login brings its own copy of the name, which can be as long as a request.
+        sessions.put(hash, new Session(user.intern(), index, nanoClock.getAsLong()));
     }
 
     /** Whose token it is; null if it is none, or not any more. */

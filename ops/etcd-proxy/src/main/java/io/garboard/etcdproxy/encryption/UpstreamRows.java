@@ -3,6 +3,7 @@ package io.garboard.etcdproxy.encryption;
 import com.google.protobuf.ByteString;
 import io.garboard.core.encryption.rules.KeyPrefixes;
 import io.garboard.core.error.EtcdError;
+import io.garboard.core.row.BoundedPage;
 import io.garboard.core.row.Revision;
 import io.garboard.core.service.Answers;
 import io.garboard.core.service.Answers.RefusedException;
@@ -10,6 +11,7 @@ import io.garboard.core.service.EncryptionService;
 import io.garboard.core.service.EncryptionService.RowVisitor;
 import io.garboard.core.service.KvService;
 import io.garboard.core.service.RequestContext;
+import io.garboard.core.task.HeapShare;
 import io.garboard.encryption.cipher.CiphertextHeader;
 import io.garboard.encryption.keyring.Keyring;
 import io.garboard.etcd.mvcc.KeyValue;
@@ -30,6 +32,7 @@ final class UpstreamRows {
     private static final byte[] CURSOR_START = new byte[Long.BYTES];
 
     private static final int PAGE_ROWS = 200;
+    private static final long PAGE_BYTES = HeapShare.of(64 << 20);
     private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
     private final KvService upstream;
@@ -128,7 +131,7 @@ final class UpstreamRows {
         RangeRequest.Builder next = Prefix.next(prefixes, from);
         while (next != null) {
             RangeRequest request = next.setLimit(rowsMax).setRevision(revision).build();
-            BoundedPage page = new BoundedPage();
+            BoundedPage page = new BoundedPage(PAGE_BYTES);
             RangeResponse response = page.addTo(
                     Answers.await(callback -> upstream.range(RequestContext.INTERNAL, request, page, callback)));
             if (revision == 0) {

@@ -244,4 +244,44 @@ class LargeListTest {
                     .isTrue();
         }
     }
+
+    @Test
+    void aProxySearchesAndListsKeysThatExceedItsHeap() throws Exception {
+        EncryptionFiles encryption = new EncryptionFiles(directory);
+        encryption.configure(List.of("/other/"));
+        ByteString padding = ByteString.copyFromUtf8("k".repeat(20_000));
+        try (ServerProcess etcd = ServerProcess.launch(ServerKind.ETCD);
+                EtcdClient direct = etcd.connect();
+                ServerProcess proxy = ServerProcess.launchInFrontOf(etcd, "proxy", List.of())) {
+            proxy.stop();
+            for (int first = 0; first < 3_000; first += 50) {
+                TxnRequest.Builder txn = TxnRequest.newBuilder();
+                for (int row = first; row < first + 50; row++) {
+                    txn.addSuccessBuilder().getRequestPutBuilder().setKey(key(row).concat(padding));
+                }
+                Insist.on(() -> direct.kv().txn(txn.build()));
+            }
+            Insist.on(() -> direct.kv()
+                    .put(PutRequest.newBuilder()
+                            .setKey(ByteString.copyFromUtf8("/z/secrets/default/db"))
+                            .setValue(ByteString.copyFromUtf8("k8s\0\n\f\n\2v1\22\6Secret"))
+                            .build()));
+            proxy.environment(
+                    Map.of("_JAVA_OPTIONS", "-Xmx64m -XX:MaxDirectMemorySize=60m -XX:+ExitOnOutOfMemoryError"));
+            proxy.startWithoutWaiting(encryption.flag());
+            proxy.awaitReady();
+            Await.until(Duration.ofMinutes(4), proxy::logTail, () -> {
+                assertThat(proxy.epitaph()).isEmpty();
+                return proxy.logTail().contains("Secrets under /z/secrets/");
+            });
+
+            try (EtcdClient client = proxy.connect()) {
+                int rows = 0;
+                for (var chunks = KVGrpc.newBlockingStub(client.channel()).rangeStream(LIST); chunks.hasNext(); ) {
+                    rows += chunks.next().getRangeResponse().getKvsCount();
+                }
+                assertThat(rows).isEqualTo(3_000);
+            }
+        }
+    }
 }

@@ -1,24 +1,28 @@
-package io.garboard.etcdproxy.encryption;
+package io.garboard.core.row;
 
 import com.google.protobuf.UnsafeByteOperations;
-import io.garboard.core.row.AnswerBuffer;
-import io.garboard.core.task.HeapShare;
 import io.garboard.etcd.wire.RangeResponse;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
 /** Keeps the first rows of a page, at least one, and drops the rest. etcd limits a page only by its number of rows. */
-final class BoundedPage implements AnswerBuffer {
-    private static final long BYTES_MAX = HeapShare.of(64 << 20);
+public final class BoundedPage implements AnswerBuffer {
+    private final long bytesMax;
 
     private final List<byte[]> rows = new ArrayList<>();
     private long bytes;
+    private boolean truncated;
+
+    public BoundedPage(long bytesMax) {
+        this.bytesMax = bytesMax;
+    }
 
     @Override
     public ByteBuffer room(int sizeBytes) {
         byte[] row = new byte[sizeBytes];
-        if (bytes < BYTES_MAX) {
+        truncated = bytes >= bytesMax;
+        if (!truncated) {
             bytes += sizeBytes;
             rows.add(row);
         }
@@ -29,11 +33,12 @@ final class BoundedPage implements AnswerBuffer {
     public void clear() {
         rows.clear();
         bytes = 0;
+        truncated = false;
     }
 
-    /** The response with the kept rows. Its {@code more} does not account for the dropped ones. */
-    RangeResponse addTo(RangeResponse response) {
-        RangeResponse.Builder page = response.toBuilder();
+    /** The response with the kept rows. It has {@code more} if rows were dropped. */
+    public RangeResponse addTo(RangeResponse response) {
+        RangeResponse.Builder page = response.toBuilder().setMore(response.getMore() || truncated);
         rows.forEach(row -> page.addKvs(UnsafeByteOperations.unsafeWrap(row)));
         return page.build();
     }
