@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -37,10 +38,12 @@ final class DirectCall implements UpstreamCall {
     private final byte[] frameHeader = new byte[FRAME_HEADER_BYTES];
     private int frameHeaderBytes;
     private byte[] message = NO_BYTES;
+    private int messageBytes;
     private int leftBytes;
     /** Arrived, and not yet given back to the sender's window. */
     private int owedBytes;
 
+    private boolean widened;
     private boolean ended;
 
     DirectCall(DirectConnection connection, int stream, Opening opening, Listener listener) {
@@ -71,9 +74,9 @@ final class DirectCall implements UpstreamCall {
     }
 
     @Override
-    public void send(MessageLite request) {
+    public void send(MessageLite request, Runnable written) {
         if (!ended) {
-            connection.send(stream, frame(request), false);
+            connection.send(stream, frame(request), false).addListener(done -> written.run());
         }
     }
 
@@ -101,6 +104,10 @@ final class DirectCall implements UpstreamCall {
         int bytes = data.readableBytes();
         while (data.isReadable() && !ended) {
             read(data);
+        }
+        if (!ended && !widened && (leftBytes > 0 || !hasOneRequest) && !listener.isBudgeted()) {
+            widened = true;
+            connection.widen(stream);
         }
         owedBytes += bytes;
         if (!ended && !listener.hasRoom()) {
@@ -131,11 +138,21 @@ final class DirectCall implements UpstreamCall {
                 return;
             }
             leftBytes = length;
+            messageBytes = length;
+            if (listener.isBudgeted()) {
+                listener.begins(length);
+                // The rest is allocated once the listener lets it come.
+                length = Math.min(length, UpstreamConnection.WATCH_WINDOW_BYTES);
+            }
             message = rows == null ? new byte[length] : NO_BYTES;
         }
         int taken = Math.min(data.readableBytes(), leftBytes);
         if (rows == null) {
-            data.readBytes(message, message.length - leftBytes, taken);
+            int offset = messageBytes - leftBytes;
+            if (offset + taken > message.length) {
+                message = Arrays.copyOf(message, messageBytes);
+            }
+            data.readBytes(message, offset, taken);
         } else {
             rows.add(data.readSlice(taken).nioBuffer());
         }

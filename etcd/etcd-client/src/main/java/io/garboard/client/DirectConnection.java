@@ -104,7 +104,7 @@ final class DirectConnection implements UpstreamConnection {
                 .frameListener(frames)
                 .initialSettings(Http2Settings.defaultSettings()
                         .pushEnabled(false)
-                        .initialWindowSize(STREAM_WINDOW_BYTES)
+                        .initialWindowSize(WATCH_WINDOW_BYTES)
                         .maxFrameSize(FRAME_BYTES_MAX)
                         .maxHeaderListSize(HEADERS_BYTES_MAX))
                 .encoderEnforceMaxConcurrentStreams(true)
@@ -216,7 +216,7 @@ final class DirectConnection implements UpstreamConnection {
             // It has failed already, and the listener knows.
             return;
         }
-        send(stream, DirectCall.frame(opening.request()), opening.last());
+        var unused = send(stream, DirectCall.frame(opening.request()), opening.last());
         opened.accept(call);
     }
 
@@ -247,14 +247,15 @@ final class DirectConnection implements UpstreamConnection {
         return headers;
     }
 
-    void send(int stream, ByteBuf data, boolean last) {
+    Future<?> send(int stream, ByteBuf data, boolean last) {
         ChannelHandlerContext current = context;
         if (current == null || !calls.containsKey(stream)) {
             data.release();
-            return;
+            return loop.newSucceededFuture(true);
         }
-        var unused = handler.encoder().writeData(current, stream, data, 0, last, current.newPromise());
+        Future<?> written = handler.encoder().writeData(current, stream, data, 0, last, current.newPromise());
         flushSoon();
+        return written;
     }
 
     /** What is sent in one turn of the event loop leaves in one write. */
@@ -292,6 +293,19 @@ final class DirectConnection implements UpstreamConnection {
                 reset(stream, Http2Error.NO_ERROR);
             }
             closeIfDone();
+        }
+    }
+
+    /** Gives a stream the full window. All start with a watch's, because a window cannot be taken back. */
+    void widen(int stream) {
+        Http2Stream open = http2.stream(stream);
+        if (open != null) {
+            try {
+                http2.local().flowController().incrementWindowSize(open, STREAM_WINDOW_BYTES - WATCH_WINDOW_BYTES);
+                flushSoon();
+            } catch (Http2Exception e) {
+                close(String.valueOf(e.getMessage()));
+            }
         }
     }
 

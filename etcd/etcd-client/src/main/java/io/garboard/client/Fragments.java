@@ -11,6 +11,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +23,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Fragments {
 
+    private static final long EVENT_OVERHEAD_BYTES = 48;
+
     /** Whether each watcher asked for parts, in the order of the requests that are not answered yet. */
     private final List<Boolean> asked = new ArrayList<>();
 
@@ -30,6 +33,24 @@ final class Fragments {
 
     /** Events of the last revision in the part before, which the next part may go on with. */
     private final Map<Long, List<ByteString>> held = new HashMap<>();
+
+    private final BooleanSupplier passesParts;
+    private long heldBytes;
+
+    /** @param passesParts whether to hold nothing back for now, and leave it to the client to join the parts */
+    Fragments(BooleanSupplier passesParts) {
+        this.passesParts = passesParts;
+    }
+
+    long heldBytes() {
+        return heldBytes;
+    }
+
+    private static long sizeBytes(List<ByteString> events) {
+        return events.stream()
+                .mapToLong(event -> EVENT_OVERHEAD_BYTES + event.size())
+                .sum();
+    }
 
     synchronized void created(WatchCreateRequest request) {
         asked.add(request.getFragment());
@@ -50,14 +71,25 @@ final class Fragments {
             passed.remove(id);
         }
         List<ByteString> before = held.remove(id);
+        heldBytes -= before == null ? 0 : sizeBytes(before);
         if (passed.contains(id) || (before == null && !response.getFragment())) {
             return response;
         }
         List<ByteString> events = new ArrayList<>(before == null ? List.of() : before);
         events.addAll(response.getEventsList());
+        if (response.getFragment() && passesParts.getAsBoolean()) {
+            return response.toBuilder().clearEvents().addAllEvents(events).build();
+        }
         int end = response.getFragment() ? startOfLastRevision(events) : events.size();
         if (end < events.size()) {
-            held.put(id, List.copyOf(events.subList(end, events.size())));
+            // A slice would keep the events before it in memory.
+            List<ByteString> last = end == 0
+                    ? events
+                    : events.subList(end, events.size()).stream()
+                            .map(event -> ByteString.copyFrom(event.asReadOnlyByteBuffer()))
+                            .toList();
+            held.put(id, last);
+            heldBytes += sizeBytes(last);
         }
         if (end == 0 && response.getFragment()) {
             return null;

@@ -9,6 +9,8 @@ import io.grpc.ClientCall;
 import io.grpc.ClientStreamTracer;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +25,7 @@ final class GrpcCall extends ClientCall.Listener<byte[]> implements UpstreamCall
     private final Opening opening;
     private final UpstreamCall.Listener listener;
     private final ClientCall<MessageLite, byte[]> call;
+    private final List<Runnable> unwritten = new ArrayList<>();
     private @Nullable Consumer<UpstreamCall> opened;
     private volatile boolean sent;
     private volatile boolean answered;
@@ -56,7 +59,7 @@ final class GrpcCall extends ClientCall.Listener<byte[]> implements UpstreamCall
         }
         call.start(this, headers);
         call.request(1);
-        send(opening.request());
+        send(opening.request(), () -> {});
         if (opening.last() && !ended) {
             call.halfClose();
         }
@@ -68,9 +71,18 @@ final class GrpcCall extends ClientCall.Listener<byte[]> implements UpstreamCall
     }
 
     @Override
-    public void send(MessageLite request) {
+    public void send(MessageLite request, Runnable written) {
         if (!ended) {
             call.sendMessage(request);
+            unwritten.add(written);
+            reportWritten();
+        }
+    }
+
+    private void reportWritten() {
+        if (!unwritten.isEmpty() && call.isReady()) {
+            unwritten.forEach(Runnable::run);
+            unwritten.clear();
         }
     }
 
@@ -104,6 +116,7 @@ final class GrpcCall extends ClientCall.Listener<byte[]> implements UpstreamCall
 
     @Override
     public void onReady() {
+        reportWritten();
         Consumer<UpstreamCall> first = opened;
         opened = null;
         if (first != null && !ended) {

@@ -21,6 +21,14 @@ interface UpstreamCall {
             return Integer.MAX_VALUE;
         }
 
+        /** Whether the call keeps the small window of a watch stream, and hears {@link #begins}, if the transport can do that. */
+        default boolean isBudgeted() {
+            return false;
+        }
+
+        /** Announces a message. At most one window of it arrives while there is no room. */
+        default void begins(int messageBytes) {}
+
         /** Whether another message may come. Asked after each. */
         default boolean hasRoom() {
             return true;
@@ -37,7 +45,8 @@ interface UpstreamCall {
     /** On the event loop, at once if this is it. Any thread. */
     void execute(Runnable task);
 
-    void send(MessageLite request);
+    /** Runs {@code written} once the request is no longer buffered, unless the call ends first. */
+    void send(MessageLite request, Runnable written);
 
     /** Nobody waits for it any more: the listener hears nothing of it either. Idempotent. */
     void cancel();

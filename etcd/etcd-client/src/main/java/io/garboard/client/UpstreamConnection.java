@@ -1,6 +1,7 @@
 package io.garboard.client;
 
 import com.google.protobuf.MessageLite;
+import io.garboard.core.task.HeapShare;
 import io.grpc.MethodDescriptor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -14,6 +15,9 @@ interface UpstreamConnection {
 
     /** Bounds the responses that one slow reader leaves in memory. */
     int STREAM_WINDOW_BYTES = 1 << 20;
+
+    /** The window of a client's watch stream. Hundreds of full ones fit into the {@link WatchBudget}. */
+    int WATCH_WINDOW_BYTES = (int) Math.min(STREAM_WINDOW_BYTES, HeapShare.usableBytes() / 2048);
 
     /** Time for open calls after a GOAWAY: watches never end by themselves. */
     long DRAIN_SECONDS = 10;

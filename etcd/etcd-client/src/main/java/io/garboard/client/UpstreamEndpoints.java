@@ -329,6 +329,16 @@ public final class UpstreamEndpoints {
         }
 
         @Override
+        public boolean isBudgeted() {
+            return listener.isBudgeted();
+        }
+
+        @Override
+        public void begins(int messageBytes) {
+            listener.begins(messageBytes);
+        }
+
+        @Override
         public boolean hasRoom() {
             return listener.hasRoom();
         }

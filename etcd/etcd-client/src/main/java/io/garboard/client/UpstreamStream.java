@@ -1,11 +1,15 @@
 package io.garboard.client;
 
+import static io.garboard.client.UpstreamConnection.WATCH_WINDOW_BYTES;
+
 import io.garboard.client.UpstreamConnection.Opening;
+import io.garboard.core.service.Caller;
 import io.grpc.Status;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,11 +21,25 @@ final class UpstreamStream implements UpstreamCall.Listener {
     /** Of responses that wait; one that is longer waits alone. */
     private static final int WAITING_BYTES = 256 << 10;
 
+    /** What an unsent request costs besides its encoded size. */
+    private static final int REQUEST_OVERHEAD_BYTES = 512;
+
     private final UpstreamEndpoints endpoints;
     private final Runnable onReady;
     private final Queue<byte[]> responses = new ArrayDeque<>();
     /** Requests that were made before the call began. */
     private final List<Opening> early = new ArrayList<>();
+
+    /** Null for this process's own streams, which are few. */
+    private WatchBudget.@Nullable Account account;
+
+    private int waitingBytesMax = WAITING_BYTES;
+    /** The size of the response that is arriving; 0 between responses. */
+    private int arrivingBytes;
+
+    private boolean needsTurn;
+    /** Whether the last poll found nothing. */
+    private boolean drained;
 
     private long waitingBytes;
     private boolean begun;
@@ -36,10 +54,35 @@ final class UpstreamStream implements UpstreamCall.Listener {
         this.onReady = onReady;
     }
 
+    /** Charges a client's stream to the budget. Call it before the first request. */
+    synchronized void chargeTo(WatchBudget budget, Caller caller) {
+        Executor loop = endpoints.ownLoop();
+        account = budget
+        .new Account(
+                caller,
+                onReady,
+                status -> loop.execute(() -> {
+                    close();
+                    ended(status, false);
+                }));
+        waitingBytesMax = WATCH_WINDOW_BYTES / 4;
+    }
+
+    /** Counts bytes that are held for this stream or, if negative, were released. */
+    void charge(long changeBytes) {
+        if (account != null && changeBytes != 0) {
+            account.add(changeBytes);
+        }
+    }
+
     /** The first request begins the call. */
     void send(Opening request) {
         UpstreamCall current;
         synchronized (this) {
+            if (closed) {
+                return;
+            }
+            charge(begun ? costBytes(request) : 0);
             if (begun && call == null) {
                 early.add(request);
                 return;
@@ -50,7 +93,7 @@ final class UpstreamStream implements UpstreamCall.Listener {
         if (current == null) {
             endpoints.call(request, this, this::opened);
         } else {
-            current.execute(() -> current.send(request.request()));
+            current.execute(() -> forward(current, request));
         }
     }
 
@@ -66,21 +109,61 @@ final class UpstreamStream implements UpstreamCall.Listener {
         if (unwanted) {
             opened.cancel();
         }
-        requests.forEach(request -> opened.send(request.request()));
+        requests.forEach(request -> forward(opened, request));
+    }
+
+    private void forward(UpstreamCall target, Opening request) {
+        long bytes = costBytes(request);
+        target.send(request.request(), () -> charge(-bytes));
+    }
+
+    private static long costBytes(Opening request) {
+        return REQUEST_OVERHEAD_BYTES + (long) request.request().getSerializedSize();
+    }
+
+    @Override
+    public boolean isBudgeted() {
+        return account != null;
+    }
+
+    @Override
+    public void begins(int messageBytes) {
+        boolean isLarge = messageBytes > WATCH_WINDOW_BYTES;
+        synchronized (this) {
+            arrivingBytes = messageBytes;
+            needsTurn = isLarge;
+            charge(Math.min(messageBytes, WATCH_WINDOW_BYTES));
+        }
+        if (isLarge) {
+            onReady.run();
+        }
     }
 
     @Override
     public void message(byte[] message) {
         synchronized (this) {
+            if (closed) {
+                return;
+            }
             responses.add(message);
             waitingBytes += message.length;
+            charge(message.length - Math.min(arrivingBytes, WATCH_WINDOW_BYTES));
+            endArrival();
         }
         onReady.run();
     }
 
+    private void endArrival() {
+        if (account != null && arrivingBytes > WATCH_WINDOW_BYTES) {
+            account.arrived();
+        }
+        arrivingBytes = 0;
+        needsTurn = false;
+    }
+
     @Override
     public synchronized boolean hasRoom() {
-        held = waitingBytes >= WAITING_BYTES;
+        held = needsTurn || waitingBytes >= waitingBytesMax;
         return !held;
     }
 
@@ -89,6 +172,7 @@ final class UpstreamStream implements UpstreamCall.Listener {
         synchronized (this) {
             end = status;
             this.unseen = unseen;
+            endArrival();
         }
         onReady.run();
     }
@@ -99,11 +183,13 @@ final class UpstreamStream implements UpstreamCall.Listener {
         UpstreamCall waiting = null;
         synchronized (this) {
             response = responses.poll();
-            if (response == null) {
-                return null;
+            if (response != null) {
+                waitingBytes -= response.length;
             }
-            waitingBytes -= response.length;
-            if (held && waitingBytes < WAITING_BYTES / 2) {
+            if (account != null) {
+                settle(account, response);
+            }
+            if (held && !needsTurn && waitingBytes < waitingBytesMax / 2) {
                 held = false;
                 waiting = call;
             }
@@ -112,6 +198,22 @@ final class UpstreamStream implements UpstreamCall.Listener {
             waiting.execute(waiting::roomAgain);
         }
         return response;
+    }
+
+    private void settle(WatchBudget.Account budget, byte @Nullable [] polled) {
+        if (polled != null) {
+            budget.add(-polled.length);
+            if (polled.length > WATCH_WINDOW_BYTES) {
+                budget.endTurn();
+            }
+        } else if (needsTurn && drained) {
+            needsTurn = !budget.tryBeginTurn(arrivingBytes);
+        } else if (needsTurn) {
+            // The reader may still have to send what it just polled. Only its next poll shows that it is not paused.
+            onReady.run();
+        }
+        drained = polled == null;
+        budget.polled();
     }
 
     /** How the call has ended, once everything before that was polled; null before. */
@@ -130,6 +232,10 @@ final class UpstreamStream implements UpstreamCall.Listener {
         synchronized (this) {
             closed = true;
             responses.clear();
+            early.clear();
+            if (account != null) {
+                account.close();
+            }
             current = call;
         }
         if (current != null) {

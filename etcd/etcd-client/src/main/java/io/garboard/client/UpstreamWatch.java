@@ -5,6 +5,7 @@ import io.garboard.core.error.EtcdError;
 import io.garboard.core.service.RequestContext;
 import io.garboard.core.service.WatchService;
 import io.garboard.core.service.WatchStream;
+import io.garboard.core.task.HeapShare;
 import io.garboard.etcd.rpc.WatchCancelRequest;
 import io.garboard.etcd.rpc.WatchCreateRequest;
 import io.garboard.etcd.rpc.WatchGrpc;
@@ -27,6 +28,7 @@ final class UpstreamWatch implements WatchService {
             EtcdMethod.reads(WatchGrpc.getWatchMethod(), WatchResponse.parser());
 
     private final ClusterRoute route;
+    private final WatchBudget budget = new WatchBudget(HeapShare.usableBytes() / 2);
 
     UpstreamWatch(ClusterRoute route) {
         this.route = route;
@@ -41,11 +43,15 @@ final class UpstreamWatch implements WatchService {
 
         private final RequestContext context;
         private final UpstreamStream stream;
-        private final Fragments fragments = new Fragments();
+        private final Fragments fragments;
 
         Stream(RequestContext context, Runnable onReady) {
             this.context = context;
             this.stream = new UpstreamStream(route.inUse(), onReady);
+            this.fragments = new Fragments(() -> context.joinsFragments() && budget.isHalfFull());
+            if (!context.isInternal()) {
+                stream.chargeTo(budget, context.caller());
+            }
         }
 
         @Override
@@ -74,7 +80,9 @@ final class UpstreamWatch implements WatchService {
             WatchResponse next = null;
             for (byte[] message = stream.poll(); message != null; message = next == null ? stream.poll() : null) {
                 try {
+                    long heldBytes = fragments.heldBytes();
                     next = fragments.next(WATCH.parse(message));
+                    stream.charge(fragments.heldBytes() - heldBytes);
                 } catch (InvalidProtocolBufferException e) {
                     throw new IllegalStateException("the upstream sent a watch response that cannot be read", e);
                 }

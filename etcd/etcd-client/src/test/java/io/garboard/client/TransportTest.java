@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.StringValue;
 import io.garboard.client.UpstreamConnection.Opening;
 import io.garboard.core.error.EtcdError;
+import io.garboard.core.service.Caller;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
@@ -16,6 +17,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -140,5 +142,21 @@ class TransportTest {
         for (int i = 0; i < 100; i++) {
             assertThat(next(slow)).isEqualTo(i + padding);
         }
+    }
+
+    @Test
+    void unsentRequestsBeyondTheBudgetEndTheStream() throws Exception {
+        UpstreamStream stream = new UpstreamStream(endpoints, ready::release);
+        stream.chargeTo(new WatchBudget(10_000), new Caller("", "client", Set.of()));
+        var method = EtcdMethod.descriptor("test/Call", MethodDescriptor.MethodType.BIDI_STREAMING);
+
+        // Nothing is written while the event loop is busy.
+        loop.execute(() -> {
+            for (int i = 0; i < 100; i++) {
+                stream.send(new Opening(method, null, false, Long.MAX_VALUE, StringValue.of("request"), false));
+            }
+        });
+
+        assertThat(end(stream).getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
     }
 }

@@ -30,6 +30,7 @@ public abstract class StreamExchange<I extends MessageLite, O extends MessageLit
     @Override
     protected final void opened() {
         if (admit(!unary, false) && !failOver()) {
+            context().setJoinsFragments(ActiveCalls.isGoClient(transport));
             admitted();
             if (isOpen()) {
                 calls().add(this);

@@ -28,6 +28,7 @@ public final class RequestContext {
     private final Credentials credentials;
     private volatile int state;
     private volatile long executingNanos;
+    private volatile boolean joinsFragments;
 
     /**
      * Begins a request.
@@ -72,6 +73,15 @@ public final class RequestContext {
 
     public long timeoutNanos() {
         return timeoutNanos;
+    }
+
+    /** Whether the client joins the fragments of a watch response without having asked for them, as etcd's Go client does. */
+    public boolean joinsFragments() {
+        return joinsFragments;
+    }
+
+    public void setJoinsFragments(boolean joins) {
+        joinsFragments = joins;
     }
 
     /** Asked before anything is read for the answer. */

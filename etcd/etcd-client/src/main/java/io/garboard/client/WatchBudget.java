@@ -1,0 +1,163 @@
+package io.garboard.client;
+
+import io.garboard.core.error.EtcdError;
+import io.garboard.core.service.Caller;
+import io.grpc.Status;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The heap that clients' watch streams share. A response that exceeds the flow-control window stays in the upstream until its stream
+ * gets a turn. Each connection has one turn, and waits for other connections only while their responses arrive, never while they
+ * are unread. If the total is still exceeded, streams are ended: first one that holds most of it, then those
+ * that were polled longest ago.
+ *
+ * <p>Thread-safe. Callbacks run under the lock, so they must only schedule work.
+ */
+final class WatchBudget {
+
+    private static final Logger LOG = LoggerFactory.getLogger(WatchBudget.class);
+
+    private final long maxBytes;
+    /** The accounts that hold bytes, least recently polled first. */
+    private final Set<Account> holders = new LinkedHashSet<>();
+
+    private final Set<Account> waiting = new LinkedHashSet<>();
+    private final IdentityHashMap<Caller, Account> turns = new IdentityHashMap<>();
+    private long totalBytes;
+    private long arrivingBytes;
+
+    WatchBudget(long maxBytes) {
+        this.maxBytes = maxBytes;
+    }
+
+    synchronized boolean isHalfFull() {
+        return totalBytes >= maxBytes / 2;
+    }
+
+    private void wakeWaiting() {
+        for (Account account : List.copyOf(waiting)) {
+            if (!turns.containsKey(account.caller)) {
+                waiting.remove(account);
+                account.retry.run();
+            }
+        }
+    }
+
+    /** One stream's share. */
+    final class Account {
+        private final Caller caller;
+        private final Runnable retry;
+        private final Consumer<Status> evict;
+        private long bytes;
+        private int reservedBytes;
+        private boolean closed;
+
+        Account(Caller caller, Runnable retry, Consumer<Status> evict) {
+            this.caller = caller;
+            this.retry = retry;
+            this.evict = evict;
+        }
+
+        /** Counts bytes that the stream holds or, if negative, has released. */
+        void add(long changeBytes) {
+            synchronized (WatchBudget.this) {
+                if (closed) {
+                    return;
+                }
+                bytes += changeBytes;
+                totalBytes += changeBytes;
+                if (bytes == 0) {
+                    holders.remove(this);
+                } else {
+                    holders.add(this);
+                }
+                if (bytes > maxBytes) {
+                    // A client that resumed would only meet the same revision again.
+                    end(Status.RESOURCE_EXHAUSTED.withDescription(EtcdError.ANSWER_TOO_LARGE.text()));
+                }
+                while (totalBytes > maxBytes) {
+                    holders.stream()
+                            .filter(holder -> holder.bytes > maxBytes / 2)
+                            .findFirst()
+                            .orElse(holders.iterator().next())
+                            .end(Status.UNAVAILABLE);
+                }
+            }
+        }
+
+        private void end(Status status) {
+            LOG.warn(
+                    "ended a watch stream of {} that held {} bytes: watches take their limit of {} bytes of heap. Find the lagging client, or raise the memory limit",
+                    caller.address(),
+                    bytes,
+                    maxBytes);
+            close();
+            evict.accept(status);
+        }
+
+        void polled() {
+            synchronized (WatchBudget.this) {
+                if (holders.remove(this)) {
+                    holders.add(this);
+                }
+            }
+        }
+
+        /** If it returns false, {@code retry} follows. */
+        boolean tryBeginTurn(int responseBytes) {
+            synchronized (WatchBudget.this) {
+                if (closed) {
+                    return false;
+                }
+                if (turns.containsKey(caller) || (arrivingBytes > 0 && arrivingBytes + responseBytes > maxBytes / 4)) {
+                    waiting.add(this);
+                    return false;
+                }
+                waiting.remove(this);
+                turns.put(caller, this);
+                reservedBytes = responseBytes;
+                arrivingBytes += responseBytes;
+                return true;
+            }
+        }
+
+        /** The turn's response has arrived, or never will. Other connections go on. */
+        void arrived() {
+            synchronized (WatchBudget.this) {
+                if (reservedBytes > 0) {
+                    arrivingBytes -= reservedBytes;
+                    reservedBytes = 0;
+                    wakeWaiting();
+                }
+            }
+        }
+
+        /** The connection's other streams go on. */
+        void endTurn() {
+            synchronized (WatchBudget.this) {
+                if (turns.remove(caller, this)) {
+                    wakeWaiting();
+                }
+            }
+        }
+
+        /** Idempotent. */
+        void close() {
+            synchronized (WatchBudget.this) {
+                closed = true;
+                totalBytes -= bytes;
+                bytes = 0;
+                holders.remove(this);
+                waiting.remove(this);
+                arrived();
+                endTurn();
+            }
+        }
+    }
+}

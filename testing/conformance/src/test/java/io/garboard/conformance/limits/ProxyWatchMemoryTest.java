@@ -1,0 +1,210 @@
+package io.garboard.conformance.limits;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.garboard.conformance.harness.BusyServers;
+import io.garboard.conformance.harness.EtcdClient;
+import io.garboard.conformance.harness.Insist;
+import io.garboard.conformance.harness.ServerKind;
+import io.garboard.conformance.harness.ServerProcess;
+import io.garboard.etcd.rpc.DeleteRangeRequest;
+import io.garboard.etcd.rpc.PutRequest;
+import io.garboard.etcd.rpc.WatchCreateRequest;
+import io.garboard.etcd.rpc.WatchGrpc;
+import io.garboard.etcd.rpc.WatchRequest;
+import io.garboard.etcd.rpc.WatchResponse;
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import io.grpc.Status;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Watches whose events exceed the heap of a proxy in 256 MiB. */
+@Tag("conformance")
+@ExtendWith(BusyServers.class)
+class ProxyWatchMemoryTest {
+
+    private static final ByteString START = ByteString.copyFromUtf8("/s/");
+    private static final ByteString END = ByteString.copyFromUtf8("/s0");
+
+    private final ServerProcess etcd = ServerProcess.launch(ServerKind.ETCD);
+    private final ServerProcess proxy = ServerProcess.launchInFrontOf(etcd, "proxy", List.of());
+    private final EtcdClient direct = etcd.connect();
+    private final List<EtcdClient> clients = new ArrayList<>();
+
+    ProxyWatchMemoryTest() throws Exception {
+        proxy.stop();
+        proxy.environment(Map.of("_JAVA_OPTIONS", "-Xmx72m -XX:MaxDirectMemorySize=92m -XX:+ExitOnOutOfMemoryError"));
+        proxy.start();
+    }
+
+    @AfterEach
+    void close() throws Exception {
+        try (etcd;
+                proxy;
+                direct) {
+            clients.forEach(EtcdClient::close);
+            assertThat(proxy.epitaph()).isEmpty();
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"30, 30, 6", "300, 2, 3"})
+    void pausedStreamsCostOnlyThemselves(int streams, int connections, int events) throws Exception {
+        List<EtcdClient> paused =
+                Stream.generate(this::connect).limit(connections).toList();
+        for (int i = 0; i < streams; i++) {
+            new Watcher(paused.get(i % connections), events).awaitCreated();
+        }
+        Watcher healthy = new Watcher(connect(), events).awaitCreated();
+        healthy.read();
+
+        List<ByteString> keys = put(events, 1_400_000);
+
+        assertThat(healthy.keys()).isEqualTo(keys);
+    }
+
+    @Test
+    void hundredsOfReadersGetEveryEvent() throws Exception {
+        List<EtcdClient> readers = Stream.generate(this::connect).limit(3).toList();
+        List<Watcher> watchers = new ArrayList<>();
+        for (int i = 0; i < 300; i++) {
+            watchers.add(new Watcher(readers.get(i % 3), 2).awaitCreated());
+        }
+        watchers.forEach(Watcher::read);
+
+        List<ByteString> keys = put(2, 500_000);
+
+        for (Watcher watcher : watchers) {
+            assertThat(watcher.keys()).isEqualTo(keys);
+        }
+    }
+
+    @Test
+    void aRevisionLargerThanTheHeapReachesOnlyAClientThatJoinsFragments() throws Exception {
+        List<ByteString> keys = put(80, 1_000_000);
+        Watcher watcher = new Watcher(connect(), keys.size()).asGoClient().awaitCreated();
+        watcher.read();
+        Watcher other = new Watcher(connect(), keys.size()).awaitCreated();
+        other.read();
+
+        direct.kv()
+                .deleteRange(DeleteRangeRequest.newBuilder()
+                        .setKey(START)
+                        .setRangeEnd(END)
+                        .build());
+
+        assertThat(watcher.keys()).isEqualTo(keys);
+        assertThat(other.outcome.get(3, TimeUnit.MINUTES).getCode())
+                .isIn(Status.Code.RESOURCE_EXHAUSTED, Status.Code.UNAVAILABLE);
+        assertThat(other.keys).isEmpty();
+    }
+
+    @Test
+    void readersCatchUpTogether() throws Exception {
+        List<ByteString> keys = put(5, 1_400_000);
+        List<Watcher> watchers = new ArrayList<>();
+        for (int i = 0; i < 30; i++) {
+            watchers.add(new Watcher(connect(), keys.size()).asGoClient().awaitCreated(1));
+            watchers.get(i).read();
+        }
+
+        for (Watcher watcher : watchers) {
+            assertThat(watcher.keys()).isEqualTo(keys);
+        }
+    }
+
+    private EtcdClient connect() {
+        EtcdClient client = proxy.connect();
+        clients.add(client);
+        return client;
+    }
+
+    private List<ByteString> put(int count, int valueBytes) {
+        ByteString value = ByteString.copyFrom(new byte[valueBytes]);
+        List<ByteString> keys = IntStream.range(100, 100 + count)
+                .mapToObj(i -> ByteString.copyFromUtf8("/s/" + i))
+                .toList();
+        keys.forEach(key -> Insist.on(() -> direct.kv()
+                .put(PutRequest.newBuilder().setKey(key).setValue(value).build())));
+        return keys;
+    }
+
+    /** Takes no event before {@link #read}, and does not resume. */
+    private final class Watcher extends ClientCall.Listener<WatchResponse> {
+        private final ClientCall<WatchRequest, WatchResponse> call;
+        private final int expected;
+        private final Metadata headers = new Metadata();
+        private final List<ByteString> keys = new ArrayList<>();
+        private final CompletableFuture<Boolean> created = new CompletableFuture<>();
+        private final CompletableFuture<Status> outcome = new CompletableFuture<>();
+
+        Watcher(EtcdClient client, int expected) {
+            this.expected = expected;
+            call = client.channel()
+                    .newCall(
+                            WatchGrpc.getWatchMethod(),
+                            CallOptions.DEFAULT.withMaxInboundMessageSize(Integer.MAX_VALUE));
+        }
+
+        Watcher asGoClient() {
+            headers.put(Metadata.Key.of("client-api-version", Metadata.ASCII_STRING_MARSHALLER), "3.6");
+            return this;
+        }
+
+        Watcher awaitCreated() throws Exception {
+            return awaitCreated(0);
+        }
+
+        Watcher awaitCreated(long startRevision) throws Exception {
+            call.start(this, headers);
+            call.sendMessage(WatchRequest.newBuilder()
+                    .setCreateRequest(WatchCreateRequest.newBuilder()
+                            .setKey(START)
+                            .setRangeEnd(END)
+                            .setPrevKv(true)
+                            .setStartRevision(startRevision))
+                    .build());
+            call.request(1);
+            assertThat(created.get(3, TimeUnit.MINUTES)).isTrue();
+            return this;
+        }
+
+        void read() {
+            call.request(Integer.MAX_VALUE);
+        }
+
+        List<ByteString> keys() throws Exception {
+            assertThat(outcome.get(3, TimeUnit.MINUTES)).as(proxy::logTail).isEqualTo(Status.OK);
+            return keys;
+        }
+
+        @Override
+        public void onMessage(WatchResponse response) {
+            created.complete(response.getCreated());
+            response.getEventsList().forEach(event -> keys.add(event.getKv().getKey()));
+            if (keys.size() >= expected) {
+                outcome.complete(Status.OK);
+            }
+        }
+
+        @Override
+        public void onClose(Status status, Metadata trailers) {
+            created.complete(false);
+            outcome.complete(status);
+        }
+    }
+}
