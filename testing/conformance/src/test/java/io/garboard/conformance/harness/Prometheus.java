@@ -96,10 +96,13 @@ public final class Prometheus implements AutoCloseable {
 
     /** Waits until a query has a result, and returns the names of the labels that its series have. */
     public Set<String> labelsOf(String query) {
-        Await.until(PATIENCE, () -> "nothing for " + query + "\n" + read(), () -> ask(query)
-                .contains("\"metric\":"));
-        String answer = ask(query);
-        return find(LABEL_NAME, answer.substring(answer.indexOf("\"metric\":")));
+        // A second query could be empty again: a scrape that times out makes the series stale.
+        String[] last = {""};
+        Await.until(PATIENCE, () -> "nothing for " + query + "\n" + read(), () -> {
+            last[0] = ask(query);
+            return last[0].contains("\"metric\":");
+        });
+        return find(LABEL_NAME, last[0].substring(last[0].indexOf("\"metric\":")));
     }
 
     /** Waits until this alert fires, among others. */
