@@ -1,4 +1,4 @@
-/** Garboard's service provider interfaces: what third parties implement. Depends on the JDK and JSpecify alone. */
+/** The service provider interfaces that Garboard's plug-ins implement. They depend only on the JDK and JSpecify. */
 @NullMarked
 package io.garboard.spi;
 

@@ -7,33 +7,33 @@ import java.io.OutputStream;
 import java.util.List;
 
 /**
- * Files under names, each written once, and never changed or renamed after that, so that a store may forbid both. Names
- * are of letters, digits and {@code . _ -}, up to 200 of them.
+ * A store of named backup files. Each file is written once and never changed or renamed, so a store may forbid both. A
+ * name has up to 200 characters: letters, digits and {@code . _ -}.
  *
- * <p>Several members may write to one store at the same time. If they do under the same name, what they write says the
- * same, and either may stay, but whole. Every method blocks for as long as the store needs, and throws
- * {@link IOException} with a sentence for the operator if it cannot do what was asked; it is asked again then, later.
- * Called by any thread, a {@link NewFile} by one.
+ * <p>Several members may write to one store concurrently. Files that they write under the same name are equivalent: the
+ * store may keep either, but must keep it whole. Every method may block, and reports failure by an {@link IOException}
+ * with a message for the operator; the caller retries later. A store must be thread-safe. A {@link NewFile} is used by
+ * one thread.
  *
- * <p>{@code io.garboard.tck.backup.BackupStoreTck} in module {@code backend-tck} holds a store to all this.
+ * <p>{@code io.garboard.tck.backup.BackupStoreTck} in module {@code backend-tck} tests this contract.
  */
 public interface BackupStore extends Closeable {
 
-    /** A file, and how long it is. */
+    /** The name and size of a committed file. */
     record StoredFile(String name, long sizeBytes) {}
 
-    /** A file on its way into the store. */
+    /** The output stream of a file that is not committed yet. */
     abstract class NewFile extends OutputStream {
 
-        /** Everything has been written: the file is in the store when this returns, and survives a crash. */
+        /** Completes the file. When this returns, the file is visible in the store and survives a crash. */
         public abstract void commit() throws IOException;
 
-        /** Without {@link #commit} before, nothing is left of it. */
+        /** Closes the stream, and discards the file unless {@link #commit} was called. */
         @Override
         public abstract void close() throws IOException;
     }
 
-    /** Begins a file; nobody sees it before it is committed. */
+    /** Starts writing a file, which stays invisible until it is committed. */
     NewFile create(String name) throws IOException;
 
     /**
@@ -43,25 +43,26 @@ public interface BackupStore extends Closeable {
      */
     InputStream open(String name) throws IOException;
 
-    /** All files that are committed, in the order of their names. */
+    /** Returns all committed files, sorted by name. */
     List<StoredFile> list() throws IOException;
 
     /**
-     * A part of the listing, in the order of names.
+     * One page of a listing, sorted by name.
      *
-     * @param resumeAfter the argument of {@link #listAfter} for the next part; empty after the last
+     * @param resumeAfter the argument of {@link #listAfter} for the next page; empty on the last page
      */
     record Page(List<StoredFile> files, String resumeAfter) {}
 
     /**
-     * The first files whose names sort after {@code name}, which need not exist. The store chooses how many. Override this
-     * if the store can seek: a week of backups has 60,000 files, and a member mostly needs only the newest.
+     * Returns the first files whose names sort after {@code name}, which need not exist. The store chooses how many.
+     * Override this if the store can seek: a week of backups has 60,000 files, and a member mostly needs only the
+     * newest.
      */
     default Page listAfter(String name) throws IOException {
         return new Page(
                 list().stream().filter(file -> file.name().compareTo(name) > 0).toList(), "");
     }
 
-    /** Deletes a file; it is no error if there is none. */
+    /** Deletes a file. A missing file is not an error. */
     void delete(String name) throws IOException;
 }

@@ -4,20 +4,20 @@ import java.io.IOException;
 import java.util.Map;
 import java.util.Set;
 
-/** Opens backup stores of one kind. Found by ServiceLoader; has a public constructor without parameters. */
+/** Opens backup stores of one type. ServiceLoader finds it, so it needs a public no-argument constructor. */
 public interface BackupStoreProvider {
 
-    /** By which a configuration chooses it, as in {@code type: directory}. */
+    /** Returns the name that selects this provider in a configuration, as in {@code type: directory}. */
     String name();
 
-    /** The names of the options that {@link #open} knows. */
+    /** Returns the names of the options that {@link #open} accepts. */
     Set<String> options();
 
     /**
-     * Opens a store. It need not be reachable yet.
+     * Opens a store, which need not be reachable yet.
      *
-     * @param options as configured, only of those names
-     * @throws IOException with a sentence for the operator if an option is missing or wrong
+     * @param options the configured options, whose names are all in {@link #options}
+     * @throws IOException with a message for the operator, if an option is missing or invalid
      */
     BackupStore open(Map<String, String> options) throws IOException;
 }

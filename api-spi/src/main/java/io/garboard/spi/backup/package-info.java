@@ -1,6 +1,6 @@
 /**
- * Where backups are kept: a store of files that are written once. Third parties implement
- * {@link io.garboard.spi.backup.BackupStoreProvider} and name it in {@code META-INF/services}.
+ * The backup SPI: a store of write-once files. A plug-in implements {@link io.garboard.spi.backup.BackupStoreProvider}
+ * and registers it in {@code META-INF/services}.
  */
 @NullMarked
 package io.garboard.spi.backup;

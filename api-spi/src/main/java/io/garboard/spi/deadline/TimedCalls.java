@@ -32,13 +32,13 @@ public final class TimedCalls {
 
     private final String threadName;
 
-    /** Guarded by this. */
+    /** The threads of workers whose call timed out or was interrupted. Guarded by this. */
     private final Set<ExecutorService> stuck = new HashSet<>();
 
-    /** The threads of finished workers, so that calls go on while no thread can be started. Guarded by this. */
+    /** Finished workers' threads, reused so that calls work even if no thread can be started. Guarded by this. */
     private final Deque<ThreadPoolExecutor> idle = new ArrayDeque<>();
 
-    /** One for each store or service, so that one that hangs does not block the others. */
+    /** Creates an instance. Use one per store or service, so that a hanging one does not block the others. */
     public TimedCalls(String threadName) {
         this.threadName = threadName;
     }
@@ -117,7 +117,7 @@ public final class TimedCalls {
             return thread.submit(call);
         }
 
-        /** Gives the thread back. After a timeout or an interrupt, it ends once its call returns. */
+        /** Releases the thread for reuse. After a timeout or interrupt, the thread ends when its call returns. */
         public void finish() {
             if (abandoned) {
                 thread.shutdown();
@@ -127,7 +127,10 @@ public final class TimedCalls {
             finished = true;
         }
 
-        /** Finishes after a cleanup, which runs even if it has to wait for a stuck call. */
+        /**
+         * Runs {@code cleanup} on the worker's thread, and finishes the worker. If an earlier call is stuck, this waits
+         * only briefly, and the cleanup runs once that call returns.
+         */
         public <E extends Exception> void finish(Duration timeout, Class<E> checked, AutoCloseable cleanup)
                 throws E, TimeoutException, InterruptedException {
             Future<?> result = submit(() -> {

@@ -9,20 +9,20 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Binds a context to a secret for services whose protocol has no associated data: the service wraps the secret together
- * with a code that only this secret and this context give.
+ * Binds a context to a secret, for key services whose protocol has no associated data. The service wraps the secret
+ * together with a MAC of the context:
  *
  * <pre>
  *   secret (n bytes) | HMAC-SHA256(key = secret, "garboard context v1" 0x00 | context) (32 bytes)
  * </pre>
  *
- * <p>The code lies inside of what is wrapped, so it tells nothing, and a service whose wrapping does not authenticate is
- * caught as well: changed bytes give another secret or another code. Secrets of fewer than 16 bytes are bound too, but
- * guessing one is easier than breaking the code.
+ * <p>The MAC is wrapped too, so it reveals nothing. It also detects tampering if the service's wrapping is not
+ * authenticated, since changed bytes yield a different secret or MAC. Secrets shorter than 16 bytes can be bound, but
+ * guessing one is easier than breaking the MAC.
  */
 public final class ContextBinding {
 
-    /** How many bytes longer the bound secret is. */
+    /** The number of bytes that {@link #bind} adds to a secret. */
     public static final int OVERHEAD_BYTES = 32;
 
     private static final byte[] LABEL = "garboard context v1\0".getBytes(StandardCharsets.US_ASCII);
@@ -30,7 +30,7 @@ public final class ContextBinding {
 
     private ContextBinding() {}
 
-    /** What to wrap in place of {@code secret}: a fresh array for the caller to wipe. */
+    /** Returns the bytes to wrap in place of {@code secret}, in a new array that the caller must wipe. */
     public static byte[] bind(byte[] secret, byte[] context) {
         byte[] code = code(secret, context);
         byte[] bound = Arrays.copyOf(secret, secret.length + OVERHEAD_BYTES);
@@ -39,8 +39,8 @@ public final class ContextBinding {
     }
 
     /**
-     * The secret in {@code bound}, a fresh array for the caller to wipe; empty if it was bound to another context, or
-     * changed.
+     * Returns the secret in {@code bound}, in a new array that the caller must wipe. Returns empty if the secret was
+     * bound to another context, or if the bytes were changed.
      */
     public static Optional<byte[]> open(byte[] bound, byte[] context) {
         if (bound.length <= OVERHEAD_BYTES) {

@@ -3,50 +3,50 @@ package io.garboard.spi.encryption;
 import java.util.Arrays;
 
 /**
- * An open key encryption service: holds, or reaches, key encryption keys (KEKs) that never leave it, and wraps small
- * secrets with them.
+ * An open key encryption service. It wraps small secrets with local or remote key encryption keys (KEKs), which it
+ * never reveals.
  *
  * <h2>Secrets, contexts, key ids</h2>
- * A secret has 1 to {@link #SECRET_BYTES_MAX} bytes of any content. A context has 0 to {@link #CONTEXT_BYTES_MAX} bytes; it
- * is no secret, and it is bound: what was wrapped with one context is not unwrapped with another. A service that has no
- * associated data of its own lets {@link ContextBinding} do that. Wrapping the same secret twice gives different bytes.
- * A key id names the version of the KEK, 1 to {@link #KEY_ID_BYTES_MAX} bytes of UTF-8 without control characters; it is
- * shown to operators and is no secret. Two versions have two ids.
+ * A secret has 1 to {@link #SECRET_BYTES_MAX} arbitrary bytes. A context has 0 to {@link #CONTEXT_BYTES_MAX} bytes and
+ * is not confidential. A secret that was wrapped with one context must not unwrap with another; a service without
+ * associated data uses {@link ContextBinding} to ensure this. Wrapping the same secret twice gives different bytes. A
+ * key id uniquely identifies a version of the KEK, and has 1 to {@link #KEY_ID_BYTES_MAX} bytes of UTF-8 without
+ * control characters. It is shown to operators, and is not confidential.
  *
  * <h2>Rotation</h2>
- * A KEK rotates in the service, behind Garboard's back. From then on {@link #check} and {@link #wrap} report the new
- * version's id, while everything wrapped with older versions is still unwrapped until the operator removes these. Garboard
- * notices the new id and rewraps its keyring.
+ * The KEK is rotated in the service, without notice to Garboard. From then on {@link #check} and {@link #wrap} report
+ * the new version's id. Secrets that older versions wrapped still unwrap until the operator removes those versions.
+ * Garboard detects the new id and rewraps its keyring.
  *
- * <h2>Threads and time</h2>
- * All methods are called from any number of threads at any time. A call may block, but for no longer than about
- * {@link KeyServiceConfig#timeoutMillis}, connecting included, and then fails as UNAVAILABLE; it is never made where
- * clients' requests are waiting. A thread that is interrupted may get UNAVAILABLE at once; its flag stays set. A service
- * keeps no queue and does not repeat a call by itself, but for what its protocol demands: the caller does.
+ * <h2>Threads and timeouts</h2>
+ * All methods must be thread-safe. A call may block for about {@link KeyServiceConfig#timeoutMillis}, including the
+ * time to connect, and must then fail with UNAVAILABLE. Calls are never made on the path of a client's request. A call
+ * on an interrupted thread may fail at once with UNAVAILABLE, and must leave the interrupt flag set. A service does not
+ * queue calls, and retries only where its protocol requires it: retries are the caller's job.
  *
  * <h2>Wiping</h2>
- * An array that is handed in is neither changed nor kept; one that is handed out is fresh, and the caller wipes it. A
- * service overwrites every copy of a secret or of a KEK that it makes and can reach, before the call returns, and never
- * turns one into a String. Neither {@code toString} nor any message or log line holds a secret or a KEK.
+ * A service must not change or retain an array that it is passed. It returns new arrays, which the caller wipes. Before
+ * a call returns, the service overwrites every copy of a secret or KEK that it made and can reach. It never converts a
+ * secret or KEK to a String, or includes one in {@code toString}, a message or a log line.
  *
  * <h2>Errors</h2>
- * See {@link KeyServiceException.Kind}. Nothing else is thrown but {@link IllegalArgumentException} for sizes out of range
- * and {@link IllegalStateException} after {@link #close}. A call that failed changes nothing, and the service recovers by
- * itself: no new one need be opened after the network, a socket or a file is there again.
+ * See {@link KeyServiceException.Kind}. The only other exceptions are {@link IllegalArgumentException} for sizes out of
+ * range, and {@link IllegalStateException} after {@link #close}. A failed call changes nothing. The service must
+ * recover without being reopened, once the network, socket or file is available again.
  */
 public interface KeyEncryptionService extends AutoCloseable {
 
-    /** The largest secret that every service wraps. */
+    /** The maximum length of a secret. Every service must support it. */
     int SECRET_BYTES_MAX = 256;
 
-    /** The largest context that every service binds. */
+    /** The maximum length of a context. Every service must support it. */
     int CONTEXT_BYTES_MAX = 1024;
 
-    /** The longest key id, in UTF-8. */
+    /** The maximum length of a key id, in bytes of UTF-8. */
     int KEY_ID_BYTES_MAX = 1024;
 
     /**
-     * Checks what a caller hands in; for implementations.
+     * Validates the sizes of a secret and its context. A helper for implementations.
      *
      * @throws IllegalArgumentException if the secret is empty or too long, or the context too long
      */
@@ -70,20 +70,20 @@ public interface KeyEncryptionService extends AutoCloseable {
     WrappedKey wrap(byte[] secret, byte[] context) throws KeyServiceException;
 
     /**
-     * Unwraps what this service, or another one with the same keys, has wrapped: on another machine, or years ago.
+     * Unwraps a secret that any service with the same keys has wrapped, even on another machine or years ago.
      *
-     * @return the secret, a fresh array for the caller to wipe
-     * @throws KeyServiceException WRONG_KEY if the key is unknown or gone, or if bytes, key id or context were changed (a
-     *     service need not tell these apart, and a key id that was changed must not lead to wrong bytes, but may be
-     *     ignored); UNAVAILABLE, REFUSED, INVALID_ANSWER
+     * @return the secret, in a new array that the caller must wipe
+     * @throws KeyServiceException WRONG_KEY if the key is unknown or removed, or if the bytes, key id or context were
+     *     changed (a service need not distinguish these, and may ignore a changed key id if it still returns the right
+     *     secret); UNAVAILABLE, REFUSED, INVALID_ANSWER
      */
     byte[] unwrap(WrappedKey wrapped, byte[] context) throws KeyServiceException;
 
     /**
-     * Wraps anew, with the current KEK, what an older one wrapped. By default this unwraps and wraps; a service that can do
-     * it without letting the secret out does.
+     * Rewraps a secret with the current KEK. The default unwraps and then wraps it. Override this if the service can
+     * rewrap without revealing the secret.
      *
-     * @throws KeyServiceException as {@link #unwrap} and {@link #wrap}
+     * @throws KeyServiceException as for {@link #unwrap} and {@link #wrap}
      */
     default WrappedKey rewrap(WrappedKey wrapped, byte[] context) throws KeyServiceException {
         byte[] secret = unwrap(wrapped, context);
@@ -95,17 +95,17 @@ public interface KeyEncryptionService extends AutoCloseable {
     }
 
     /**
-     * Asks the service whether it can do its work now, and with which key. Called every few seconds to minutes, so it is
-     * cheap, and it is an honest answer: a remote service is asked, a file is looked at. It returns only if a {@link #wrap}
-     * right now would probably succeed.
+     * Checks that a {@link #wrap} would probably succeed now, and reports the current key. It is called every few
+     * seconds to minutes, so it must be cheap. It must not return a cached result: contact the remote service, or check
+     * the key file.
      *
      * @throws KeyServiceException UNAVAILABLE, REFUSED, INVALID_ANSWER
      */
     KeyServiceStatus check() throws KeyServiceException;
 
     /**
-     * Closes connections and wipes keys that are held. Calls in progress end, successfully or as UNAVAILABLE; every later
-     * one throws {@link IllegalStateException}. Closing twice is harmless.
+     * Closes connections and wipes any keys in memory. Calls in progress succeed or fail with UNAVAILABLE, and later
+     * calls throw {@link IllegalStateException}. Idempotent.
      */
     @Override
     void close();

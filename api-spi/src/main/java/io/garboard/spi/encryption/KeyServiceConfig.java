@@ -3,10 +3,10 @@ package io.garboard.spi.encryption;
 import java.util.Map;
 
 /**
- * Everything a provider needs to open a service.
+ * The configuration with which a provider opens a key service.
  *
- * @param options what the operator set, unvalidated; the provider refuses unknown names and bad values
- * @param timeoutMillis how long one call may take, from 1
+ * @param options the operator's options, unvalidated; the provider refuses unknown names and invalid values
+ * @param timeoutMillis the timeout of one call, at least 1
  */
 public record KeyServiceConfig(Map<String, String> options, long timeoutMillis) {
 

@@ -3,32 +3,32 @@ package io.garboard.spi.encryption;
 import java.io.Serial;
 
 /**
- * A key encryption service could not do what was asked. The message is for an operator: it names the service (a path, a
- * socket, an address), the key id if there is one, what was expected, and what to do. It never holds a secret, a token, a
- * PIN or a KEK, and neither does its cause.
+ * A failure of a key encryption service. The message is for an operator: it names the service (a path, socket or
+ * address), the key id if there is one, what was expected, and what to do. Neither the message nor the cause may
+ * contain a secret, a token, a PIN or a KEK.
  */
 public final class KeyServiceException extends Exception {
 
-    /** What the caller may assume, and do. */
+    /** The kind of failure, which tells the caller whether a retry can help. */
     public enum Kind {
         /**
-         * Not reached, timed out, overloaded, sealed, still starting, or says itself that it is not healthy. The same call
-         * may succeed later: try again by yourself, with growing pauses.
+         * The service is unreachable, overloaded, sealed, starting or unhealthy, or the call timed out. The caller
+         * should retry with backoff.
          */
         UNAVAILABLE,
         /**
-         * The service answered, and said no: not authorised, key disabled, file readable for others, bad configuration.
-         * Somebody has to act; then the same call may succeed.
+         * The service rejected the call: missing authorization, a disabled key, a key file that other users can read,
+         * or a bad configuration. A retry can succeed after an operator has fixed the cause.
          */
         REFUSED,
         /**
-         * This service cannot unwrap these bytes: the key that wrapped them is not, or no longer, among its keys, or the
-         * bytes or the context were changed. Trying again helps only if the key is brought back.
+         * The service cannot unwrap these bytes: it does not have the key that wrapped them, or the bytes or the
+         * context were changed. A retry helps only if the key is restored.
          */
         WRONG_KEY,
         /**
-         * The service answered something that its protocol does not allow (no key id, not what was asked for, not to be
-         * parsed). It is broken, or is not such a service at all. Treat it as down.
+         * The response violates the protocol: it has no key id, does not match the request, or cannot be parsed. The
+         * service is broken or of the wrong type. Treat it as down.
          */
         INVALID_ANSWER
     }

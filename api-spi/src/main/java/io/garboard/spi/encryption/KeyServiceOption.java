@@ -3,14 +3,14 @@ package io.garboard.spi.encryption;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One option that a provider understands, a key beside {@code provider:} in the encryption configuration.
+ * An option that a provider supports: a key beside {@code provider:} in the encryption configuration.
  *
- * <p>An option never holds a secret, since configurations are printed, copied and mailed: tokens and PINs come from a file
- * or an environment variable that an option names.
+ * <p>An option must never hold a secret, since configurations are printed, copied and mailed. Read tokens and PINs from
+ * a file or an environment variable that an option names.
  *
- * @param name as the operator writes it, in camel case with the unit last ({@code keyFile}, {@code renewBeforeSeconds})
- * @param defaultValue what holds when it is not given, in the same notation; empty for none; null if it must be given
- * @param description one sentence: what it does, its unit and range
+ * @param name the option's name, in camel case with the unit last ({@code keyFile}, {@code renewBeforeSeconds})
+ * @param defaultValue the default, as an operator would write it; empty for none; null if the option is required
+ * @param description one sentence that gives the option's effect, unit and range
  */
 public record KeyServiceOption(String name, @Nullable String defaultValue, String description) {
 
@@ -21,12 +21,12 @@ public record KeyServiceOption(String name, @Nullable String defaultValue, Strin
         }
     }
 
-    /** An option that must be given. */
+    /** Creates an option that the operator must set. */
     public static KeyServiceOption required(String name, String description) {
         return new KeyServiceOption(name, null, description);
     }
 
-    /** An option that may be left out. */
+    /** Creates an option with a default value. */
     public static KeyServiceOption optional(String name, String defaultValue, String description) {
         return new KeyServiceOption(name, defaultValue, description);
     }

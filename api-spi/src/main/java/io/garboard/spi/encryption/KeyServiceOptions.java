@@ -5,8 +5,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What an operator set, checked against what a provider declares: unknown names, missing ones and bad values are refused
- * with a sentence that lists what would be right.
+ * The operator's options, validated against those that a provider declares. Unknown names, missing options and invalid
+ * values are refused with a message that says what is expected.
  */
 public final class KeyServiceOptions {
 
@@ -19,9 +19,9 @@ public final class KeyServiceOptions {
     }
 
     /**
-     * Checks the names in {@code config}.
+     * Validates the option names in {@code config}.
      *
-     * @throws KeyServiceException REFUSED if one is not among {@code provider.options()}, or a required one is missing
+     * @throws KeyServiceException REFUSED if a name is not in {@code provider.options()}, or a required one is missing
      */
     public static KeyServiceOptions of(KeyServiceConfig config, KeyEncryptionServiceProvider provider)
             throws KeyServiceException {
@@ -43,21 +43,21 @@ public final class KeyServiceOptions {
         return options;
     }
 
-    /** The text given for {@code option}, or its default. */
+    /** Returns the configured value of {@code option}, or its default. */
     public String text(KeyServiceOption option) {
         String fallback = option.defaultValue();
         return given.getOrDefault(option.name(), fallback == null ? "" : fallback);
     }
 
-    /** The text given for {@code option}, or its default, if that is not empty. */
+    /** Returns the configured value of {@code option} or its default, unless the result is an empty string. */
     public Optional<String> optionalText(KeyServiceOption option) {
         return Optional.of(text(option)).filter(text -> !text.isEmpty());
     }
 
     /**
-     * The whole number given for {@code option}, or its default.
+     * Returns the configured value of {@code option}, or its default, as an integer.
      *
-     * @throws KeyServiceException REFUSED if it is no whole number from {@code min} to {@code max}
+     * @throws KeyServiceException REFUSED if the value is not an integer from {@code min} to {@code max}
      */
     public long wholeNumber(KeyServiceOption option, long min, long max) throws KeyServiceException {
         try {
@@ -66,7 +66,7 @@ public final class KeyServiceOptions {
                 return value;
             }
         } catch (NumberFormatException e) {
-            // Falls through to the same refusal as a number out of range.
+            // Reported below, like a number out of range.
         }
         throw badValue(option, "a whole number from " + min + " to " + max);
     }
@@ -81,9 +81,9 @@ public final class KeyServiceOptions {
     }
 
     /**
-     * The text given for {@code option}, or its default.
+     * Returns the configured value of {@code option}, or its default.
      *
-     * @throws KeyServiceException REFUSED if it is not among {@code allowed}
+     * @throws KeyServiceException REFUSED if the value is not in {@code allowed}
      */
     public String oneOf(KeyServiceOption option, List<String> allowed) throws KeyServiceException {
         if (!allowed.contains(text(option))) {
@@ -92,7 +92,7 @@ public final class KeyServiceOptions {
         return text(option);
     }
 
-    /** The refusal of a value: says what was expected. */
+    /** Returns a REFUSED exception that reports the option's invalid value and what was expected. */
     public KeyServiceException badValue(KeyServiceOption option, String expected) {
         return refused("option " + option.name() + " of key service provider '" + providerName + "': '" + text(option)
                 + "' (expected: " + expected + ")");

@@ -4,21 +4,21 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * A secret as a service wrapped it: safe to store and to send anywhere. Immutable.
+ * A secret that a key service has wrapped, and that is safe to store or send anywhere. Immutable.
  *
- * <p>The bytes are the service's own affair: whatever it needs to unwrap again (a ciphertext, a nonce, annotations) is in
- * there. They are stored for years, so a service that changes their layout marks versions.
+ * <p>The bytes are opaque to Garboard, and hold all that the service needs to unwrap them, such as a ciphertext, a
+ * nonce and annotations. They are stored for years, so a service that changes their format must version it.
  */
 public final class WrappedKey {
 
-    /** The most bytes that a service may make of a secret. */
+    /** The maximum size of a wrapped secret. */
     public static final int BYTES_MAX = 48 << 10;
 
     private final String keyId;
     private final byte[] bytes;
 
     /**
-     * Takes a copy of {@code bytes}.
+     * Creates a wrapped key from a copy of {@code bytes}.
      *
      * @throws IllegalArgumentException if the key id is empty, too long or holds control characters, or if there are no
      *     bytes or more than {@link #BYTES_MAX}
@@ -44,12 +44,12 @@ public final class WrappedKey {
         return keyId;
     }
 
-    /** The KEK that wrapped it. */
+    /** Returns the id of the key encryption key that wrapped the secret. */
     public String keyId() {
         return keyId;
     }
 
-    /** A copy of the wrapped bytes. */
+    /** Returns a copy of the wrapped bytes. */
     public byte[] bytes() {
         return bytes.clone();
     }

@@ -1,12 +1,11 @@
 /**
- * The key encryption SPI: what a third party implements so that Garboard's data keys are wrapped by a key service of its
- * choice (an HSM, a cloud's KMS, a file).
+ * The key encryption SPI. A plug-in implements it to wrap Garboard's data keys with a key service of its choice, such
+ * as an HSM, a cloud KMS or a file.
  *
- * <p>Starting points: {@link io.garboard.spi.encryption.KeyEncryptionServiceProvider} is what
- * {@link java.util.ServiceLoader} finds, {@link io.garboard.spi.encryption.KeyEncryptionService} is what it opens. A
- * service wraps and unwraps small secrets and says under which key it does; envelopes, keyrings, ciphers and rotation are
- * written once, above it. The kit in module {@code backend-tck}, package {@code io.garboard.tck.encryption}, tests every
- * sentence written here that a test can.
+ * <p>{@link java.util.ServiceLoader} finds a {@link io.garboard.spi.encryption.KeyEncryptionServiceProvider}, which
+ * opens a {@link io.garboard.spi.encryption.KeyEncryptionService}. The service only wraps and unwraps small secrets,
+ * and reports its current key. Garboard implements envelopes, keyrings, ciphers and rotation on top of it. The kit in
+ * module {@code backend-tck}, package {@code io.garboard.tck.encryption}, tests this contract.
  */
 @NullMarked
 package io.garboard.spi.encryption;

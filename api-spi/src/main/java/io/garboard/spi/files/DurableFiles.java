@@ -11,10 +11,10 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 
-/** Each change is on disk when its method returns. New files and directories are accessible only to their owner. */
+/** File operations that are durable on return. New files and directories are accessible only to their owner. */
 public final class DurableFiles {
 
-    /** Of the file that a crash during {@link #write} can leave behind. The next write replaces it. */
+    /** The suffix of the temporary file that a crash in {@link #write} can leave. The next write replaces it. */
     public static final String TEMPORARY_SUFFIX = ".tmp";
 
     private DurableFiles() {}
@@ -65,7 +65,7 @@ public final class DurableFiles {
                     channel.force(true);
                     return;
                 } catch (ClosedByInterruptException e) {
-                    // Retry with the flag cleared.
+                    // Retry with the interrupt flag cleared.
                 }
             }
         } finally {

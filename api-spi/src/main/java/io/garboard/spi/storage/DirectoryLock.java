@@ -8,10 +8,10 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Holds a storage directory for one open storage: a second open is refused, whether it comes from this process or from
- * another. The operating system gives the lock up when the process dies, so a crash leaves nothing to clean.
+ * An exclusive lock on a backend's directory: a second open is refused, whether it comes from this process or another.
+ * The operating system releases the lock when the process dies, so a crash needs no cleanup.
  *
- * <p>A backend takes it after {@link EngineMarker#claim} and gives it back as the last step of its close.
+ * <p>A backend acquires the lock after {@link EngineMarker#claim}, and releases it as the last step of closing.
  */
 public final class DirectoryLock implements AutoCloseable {
 
@@ -19,8 +19,8 @@ public final class DirectoryLock implements AutoCloseable {
     public static final String FILE_NAME = "LOCK";
 
     /**
-     * The directories this process holds. Asked before the file is opened, because closing any channel of a file gives
-     * up all POSIX locks that the process has on it.
+     * The directories that this process has locked. Checked before the lock file is opened, because closing any channel
+     * of a file releases all of the process's POSIX locks on it.
      */
     private static final Set<Path> HELD = ConcurrentHashMap.newKeySet();
 
@@ -84,7 +84,7 @@ public final class DirectoryLock implements AutoCloseable {
                         + ": stop it, or give this member a directory of its own");
     }
 
-    /** Gives the directory up. Closing twice is harmless. */
+    /** Releases the lock. Idempotent. */
     @Override
     public void close() {
         if (!channel.isOpen()) {
@@ -93,7 +93,7 @@ public final class DirectoryLock implements AutoCloseable {
         try {
             channel.close();
         } catch (IOException e) {
-            // The lock file holds no data, and the system gives the lock up with the descriptor whatever close says.
+            // The lock file holds no data, and the operating system releases the lock even if close fails.
         }
         HELD.remove(directory);
     }

@@ -9,10 +9,10 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The file {@code ENGINE} in a storage directory, which says whose the other files are.
+ * The file {@code ENGINE} in a storage directory, which names the backend that owns the directory.
  *
- * <p>Its content is the provider's name and a line feed, in ASCII. It is written first, forced, and renamed into place,
- * so a directory that holds anything at all holds a whole marker; only a copy is marked last ({@link #mark}).
+ * <p>It contains the provider's name and a line feed, in ASCII. It is written, fsynced and renamed into place before
+ * any other file, so a directory with data has a complete marker. Only a copy is marked last ({@link #mark}).
  */
 public final class EngineMarker {
 
@@ -24,11 +24,11 @@ public final class EngineMarker {
     private EngineMarker() {}
 
     /**
-     * Claims {@code directory} for the engine called {@code engineName}: marks it if it is empty, does nothing if it is
-     * marked with that name already.
+     * Claims {@code directory} for the named backend. Marks an empty directory, and does nothing if the directory is
+     * already marked with that name.
      *
-     * @throws StorageException REFUSED if it belongs to another engine, or holds files and no marker; FULL if the disk
-     *     has no room for a marker; CORRUPT if one cannot be read or written
+     * @throws StorageException REFUSED if the directory belongs to another backend, or has files but no marker; FULL if
+     *     the disk has no space for the marker; CORRUPT if the marker cannot be read or written
      */
     public static void claim(Path directory, String engineName) throws StorageException {
         try {
@@ -45,7 +45,7 @@ public final class EngineMarker {
         }
     }
 
-    /** The engine that {@code directory} belongs to; empty if it is not marked. */
+    /** Returns the name of the backend that owns {@code directory}, or empty if there is no marker. */
     public static Optional<String> owner(Path directory) throws IOException {
         Path marker = directory.resolve(FILE_NAME);
         return Files.notExists(marker)
@@ -72,8 +72,8 @@ public final class EngineMarker {
     }
 
     /**
-     * Marks {@code directory} as {@code engineName}'s, whatever else is in it. For copies: a copy is marked when all its
-     * files are complete and forced, so that one which was broken off is refused instead of opened.
+     * Writes the marker, even if {@code directory} is not empty. Use this for a copy, after all its files are complete
+     * and fsynced, so that an incomplete copy is refused instead of opened.
      */
     public static void mark(Path directory, String engineName) throws IOException {
         DurableFiles.write(directory.resolve(FILE_NAME), (engineName + "\n").getBytes(StandardCharsets.US_ASCII));

@@ -6,8 +6,8 @@ import java.nio.file.Path;
 import java.util.stream.Stream;
 
 /**
- * An empty directory that an engine's native library is extracted to, out of a jar. Close it as soon as the library is
- * loaded: the system keeps what it has loaded, and a process that is killed later leaves no file behind.
+ * An empty directory into which a backend extracts its native library from a jar. Close it as soon as the library is
+ * loaded: the library stays mapped, and a process that is killed later leaves no file behind.
  */
 public final class ExtractionDirectory implements AutoCloseable {
 
@@ -21,20 +21,20 @@ public final class ExtractionDirectory implements AutoCloseable {
     }
 
     /**
-     * Makes one in the storage directory or, if that is full or mounted noexec, in {@code java.io.tmpdir}.
+     * Creates the directory in the storage directory or, if that is full or mounted noexec, in {@code java.io.tmpdir}.
      *
-     * @param storageDirectory held by this process alone, so that what an earlier one left can be deleted: it was killed
-     *     while it loaded the library
-     * @throws IOException if the system would load a library from neither; says what to do
+     * @param storageDirectory must be locked by this process, because the files that a killed process has extracted
+     *     there are deleted
+     * @throws IOException with advice for the operator, if a library can be loaded from neither location
      */
     public static ExtractionDirectory create(Path storageDirectory) throws IOException {
         return create(storageDirectory, ROOM_BYTES);
     }
 
     /**
-     * Like {@link #create(Path)}, for a library of more than 8 MiB.
+     * Creates the directory like {@link #create(Path)}, for a library of more than 8 MiB.
      *
-     * @param freeBytesMin with less free space, the storage directory counts as full
+     * @param freeBytesMin the free space below which the storage directory counts as full
      */
     public static ExtractionDirectory create(Path storageDirectory, long freeBytesMin) throws IOException {
         ExtractionDirectory inStorage = new ExtractionDirectory(storageDirectory.resolve(NAME));
@@ -59,7 +59,7 @@ public final class ExtractionDirectory implements AutoCloseable {
 
     static boolean allowsExecution(Path directory) throws IOException {
         Path probe = Files.createTempFile(directory, "garboard-", ".probe");
-        // The answer is no for every file on a noexec mount, whatever its mode.
+        // On a noexec mount, isExecutable is false for every file, whatever its mode.
         boolean isExecutable = probe.toFile().setExecutable(true) && Files.isExecutable(probe);
         Files.delete(probe);
         return isExecutable;
@@ -69,7 +69,7 @@ public final class ExtractionDirectory implements AutoCloseable {
         return path;
     }
 
-    /** Deletes it with the files in it, if it is there. */
+    /** Deletes the directory and its files, if it exists. */
     @Override
     public void close() throws IOException {
         if (Files.isDirectory(path)) {

@@ -6,19 +6,19 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** What an error of the file system means for a storage, and what an operator can do about it. */
+/** Translates file system errors into {@link StorageException}s with advice for the operator. */
 public final class FileFailures {
 
-    /** No engine writes less at a time. */
+    /** With less free space than this, an error without a known cause is attributed to a full disk. */
     private static final long ROOM_BYTES_MIN = 1 << 20;
 
     private FileFailures() {}
 
     /**
-     * The exception for the caller.
+     * Translates an I/O failure into a FULL, REFUSED or CORRUPT exception.
      *
-     * @param what could not be done, as the beginning of a sentence: "cannot read /data/file"
-     * @param file that was to be read or written, or its directory
+     * @param what the start of the message, such as "cannot read /data/file"
+     * @param file the file that was being read or written, or its directory
      */
     public static StorageException of(IOException failure, String what, Path file) {
         Kind kind = saysNoRoom(failure) ? Kind.FULL : kindOfUnexplained(file);
@@ -31,7 +31,7 @@ public final class FileFailures {
         return new StorageException(kind, what + ": " + failure + ": " + advice, failure);
     }
 
-    /** The JDK has no exception of its own for a full disk; the reason is the system's text. */
+    /** Matches the operating system's error text, because the JDK has no exception type for a full disk. */
     private static boolean saysNoRoom(IOException failure) {
         String reason = failure instanceof FileSystemException e ? e.getReason() : failure.getMessage();
         return reason != null
@@ -39,8 +39,8 @@ public final class FileFailures {
     }
 
     /**
-     * What an error means that comes without a reason, as some engines have it: FULL if the disk has hardly any room,
-     * REFUSED if this process may not read and write the file, and otherwise CORRUPT.
+     * Classifies an I/O error whose cause is not reported. Returns REFUSED if this process may not read and write the
+     * file, FULL if the disk is nearly full, and otherwise CORRUPT.
      */
     public static Kind kindOfUnexplained(Path file) {
         if (Files.exists(file) && !(Files.isReadable(file) && Files.isWritable(file))) {

@@ -5,30 +5,30 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A consistent snapshot of all tables as of the moment it was opened: exactly the batches whose commit had returned, and
- * nothing of any later one, however long it stays open and whatever is committed meanwhile.
+ * A consistent snapshot of all tables. A view shows exactly the batches that were committed when it was opened, and
+ * nothing of any later batch, however long it stays open.
  *
- * <p>A view is used by one thread at a time and may move from thread to thread with a happens-before edge between; one
- * thread may hold several. Views are opened and closed thousands of times a second, so both must be cheap: pool
- * expensive resources. A caller keeps one for milliseconds, never across a network write, except for a copy of the whole state.
+ * <p>A view is used by one thread at a time, and may move between threads with a happens-before edge. One thread may
+ * hold several. Views are opened and closed thousands of times a second, so both must be cheap: pool expensive
+ * resources. Except to copy the whole state, a caller keeps a view for milliseconds, and never across a network write.
  */
 public interface ReadView extends AutoCloseable {
 
     /**
-     * The value of {@code key}, a fresh array, or null if there is no such row.
+     * Returns the value of {@code key} in a new array, or null if there is no such row.
      *
      * @throws StorageException CORRUPT if the row cannot be read
-     * @throws IllegalStateException if the view, or the storage, has been closed
+     * @throws IllegalStateException if the view or the storage has been closed
      */
     byte @Nullable [] get(Table table, byte[] key) throws StorageException;
 
     /**
-     * Copies the value of {@code key} to where {@code target} says. Called for every row of a long list, so an engine that
-     * can copy a value without an intermediate array should override this.
+     * Copies the value of {@code key} to {@code target}. Called for every row of a large range, so a backend that can
+     * copy a value without an intermediate array should override this.
      *
-     * @return whether there is such a row; if not, {@code target} is not asked for room
+     * @return whether the row exists; if not, {@code target} is not called
      * @throws StorageException CORRUPT if the row cannot be read
-     * @throws IllegalStateException if the view, or the storage, has been closed
+     * @throws IllegalStateException if the view or the storage has been closed
      */
     default boolean get(Table table, byte[] key, ValueTarget target) throws StorageException {
         byte[] value = get(table, key);
@@ -40,15 +40,14 @@ public interface ReadView extends AutoCloseable {
     }
 
     /**
-     * Copies the values of {@code keys}, one after the other in this order, to where {@code target} says. Called with up to
-     * tens of thousands of unsorted keys for a long list. A backend may look them up in any order, but must copy them in
-     * the given one.
+     * Copies the values of {@code keys} to {@code target}. Called with up to tens of thousands of unsorted keys for a
+     * large range. A backend may look them up in any order, but must copy them in the given order.
      *
      * @param keys may hold a key more than once
-     * @return how many were copied; if that is fewer than there are keys, there is no row for the next one, and
-     *     {@code target} has not been called for it or any later key
+     * @return the number of values copied. Copying stops at the first key without a row: {@code target} is not called
+     *     for that key or any later one
      * @throws StorageException CORRUPT if a row cannot be read
-     * @throws IllegalStateException if the view, or the storage, has been closed
+     * @throws IllegalStateException if the view or the storage has been closed
      */
     default int get(Table table, List<byte[]> keys, ValueTarget target) throws StorageException {
         int copied = 0;
@@ -59,14 +58,14 @@ public interface ReadView extends AutoCloseable {
     }
 
     /**
-     * Walks the rows from {@code fromInclusive} (empty: from the first) up to {@code toExclusive} (null: to the last).
-     * If {@code toExclusive} is not greater than {@code fromInclusive} there are none.
+     * Opens a cursor from {@code fromInclusive} (empty: from the first row) to {@code toExclusive} (null: through the
+     * last row). The range is empty if {@code toExclusive} is not greater than {@code fromInclusive}.
      *
-     * @throws IllegalStateException if the view, or the storage, has been closed
+     * @throws IllegalStateException if the view or the storage has been closed
      */
     RowCursor scan(Table table, byte[] fromInclusive, byte @Nullable [] toExclusive) throws StorageException;
 
-    /** Closes the view and every cursor of it. Closing twice is harmless. */
+    /** Closes the view and all its cursors. Idempotent. */
     @Override
     void close();
 }

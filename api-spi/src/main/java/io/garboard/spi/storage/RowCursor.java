@@ -3,35 +3,34 @@ package io.garboard.spi.storage;
 import java.nio.ByteBuffer;
 
 /**
- * Walks rows in ascending order of their keys, compared as unsigned bytes, a prefix before what it is a prefix of.
+ * Iterates over rows in ascending key order. Keys are compared as unsigned bytes, and a prefix sorts first.
  *
- * <p>Starts before the first row. Used by the thread that uses its {@link ReadView}, and only while that is open.
+ * <p>A cursor starts before the first row. Only the thread that uses its open {@link ReadView} may use it.
  */
 public interface RowCursor extends AutoCloseable {
 
     /**
-     * Moves to the next row. Once there is none, it stays so.
+     * Moves to the next row. After the last row, every call returns false.
      *
-     * @return whether there is one
+     * @return whether there is a next row
      * @throws StorageException CORRUPT if the row cannot be read
      * @throws IllegalStateException if the cursor, its view or the storage has been closed
      */
     boolean next() throws StorageException;
 
-    /** The current row's key, a fresh array. Call it only after {@link #next} returned true. */
+    /** Returns the current row's key in a new array. Call this only after {@link #next} returned true. */
     byte[] key() throws StorageException;
 
     /**
-     * The current row's value, a fresh array. A caller that needs keys alone does not call it, and a backend does not read
-     * the value before it is called.
+     * Returns the current row's value in a new array. A backend does not read the value before this call, because some
+     * callers need only the keys.
      */
     byte[] value() throws StorageException;
 
     /**
-     * Copies the current row's value to {@code target}, as
-     * {@link ReadView#get(Table, byte[], ValueTarget)} does: for callers that look at many rows and keep none. An engine
-     * that can do without an array of its own overrides this. Like {@link #value()}, it is called only after {@link #next}
-     * returned true, and may be called more than once.
+     * Copies the current row's value to {@code target}, as {@link ReadView#get(Table, byte[], ValueTarget)} does, for
+     * callers that inspect many rows and keep none. Override this if the backend can avoid an intermediate array. Like
+     * {@link #value()}, it is called only after {@link #next} returned true, and may be called more than once.
      *
      * @throws StorageException CORRUPT if the row cannot be read
      */
@@ -50,7 +49,7 @@ public interface RowCursor extends AutoCloseable {
         return value().length;
     }
 
-    /** Frees what the cursor holds. Closing twice is harmless. */
+    /** Releases the cursor's resources. Idempotent. */
     @Override
     void close();
 }

@@ -3,32 +3,35 @@ package io.garboard.spi.storage;
 import java.util.List;
 
 /**
- * Opens storages of one engine. Found by {@link java.util.ServiceLoader}: a backend's jar names its provider in
- * {@code META-INF/services/io.garboard.spi.storage.StateMachineStorageProvider}, has a public constructor without
- * parameters, and does nothing in it.
+ * Opens backends of one type. {@link java.util.ServiceLoader} finds the provider through
+ * {@code META-INF/services/io.garboard.spi.storage.StateMachineStorageProvider}. It needs a public no-argument
+ * constructor that does nothing.
  */
 public interface StateMachineStorageProvider {
 
-    /** The name an operator chooses it by ({@code --backend NAME}): {@code [a-z][a-z0-9-]{0,31}}, and it never changes. */
+    /** Returns the permanent name used in {@code --backend NAME}, which matches {@code [a-z][a-z0-9-]{0,31}}. */
     String name();
 
-    /** The options it understands; a name given to {@link #open} that is not among them is refused. During a swap, the server routes options by this list. */
+    /**
+     * Returns the supported options. {@link #open} must refuse any other. When the server converts data from one
+     * backend to another, it uses this list to pass each option to the right one.
+     */
     List<StorageOption> options();
 
     /**
      * Opens the storage in {@code config.directory()}, creating it if the directory is empty.
      *
-     * <p>Validates the options before it touches the directory, then calls {@link EngineMarker#claim} before it touches
-     * anything in it, so that a directory of another engine is refused and an empty one is marked. A directory that holds
-     * the marker alone is one whose creation a crash cut short: it is created anew. The directory is held until
-     * {@link StateMachineStorage#close}: a second open of it fails, from this or any other process. An open that fails
-     * holds nothing.
+     * <p>Validate the options first. Then call {@link EngineMarker#claim} before touching any file, so that another
+     * backend's directory is refused and an empty one is marked. If the directory holds only the marker, a crash
+     * interrupted its creation: create the storage again. The directory stays locked until
+     * {@link StateMachineStorage#close}, so a second open fails, in this or any other process. A failed open must
+     * release all resources.
      *
-     * <p>A file with a corrupt header is reported as CORRUPT here. A file that was truncated after a clean close is reported
-     * here, or when the missing part is read.
+     * <p>A file with a corrupt header is reported as CORRUPT here. A file that was truncated after a clean close is
+     * reported here, or when the missing part is read.
      *
-     * @throws StorageException REFUSED (unknown option, bad value, another engine's directory, directory in use), CORRUPT
-     *     (files damaged: the message says which, and to restore from a backup or another member), FULL
+     * @throws StorageException REFUSED (unknown option, invalid value, another backend's directory, directory in use),
+     *     CORRUPT (the message names the file, and advises restoring from a backup or another member), FULL
      */
     StateMachineStorage open(StorageConfig config) throws StorageException;
 }

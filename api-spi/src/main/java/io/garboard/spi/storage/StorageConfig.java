@@ -5,17 +5,17 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Everything a backend needs to open.
+ * The configuration with which a provider opens a backend.
  *
  * @param directory exists, is writable, and belongs to this storage alone: a backend keeps all its files in it and
  *     touches nothing outside
- * @param tables all tables, ids 0 to n-1 in order; a table that the directory does not have yet is created empty, one
- *     that it has but is not listed stays untouched
- * @param capacityBytes the most live data that will be kept here, as {@link StorageSize#inUseBytes} counts it: no batch is
- *     refused as FULL before that for want of anything but disk. An engine that reserves address space reserves enough for
- *     this plus room to delete and compact when it is reached
- * @param options what the operator set, unvalidated; the provider refuses unknown names and bad values. A value may be a secret, so keep
- *     values out of logs and messages
+ * @param tables all tables, in order of their ids 0 to n-1. A missing table is created empty, and a stored table that
+ *     is not listed stays untouched
+ * @param capacityBytes the maximum live data, measured as {@link StorageSize#inUseBytes}. Below it, a batch may fail
+ *     with FULL only if the disk is full. A backend that reserves address space reserves this much, plus headroom to
+ *     delete and compact at the limit
+ * @param options the operator's options, unvalidated; the provider refuses unknown names and invalid values. A value
+ *     may be a secret, so keep values out of logs and messages
  */
 public record StorageConfig(Path directory, List<Table> tables, long capacityBytes, Map<String, String> options) {
 
@@ -42,7 +42,7 @@ public record StorageConfig(Path directory, List<Table> tables, long capacityByt
         return Runtime.getRuntime().maxMemory() / 32;
     }
 
-    /** Leaves out the options' values. */
+    /** Omits the options' values, which may be secrets. */
     @Override
     public String toString() {
         return "StorageConfig[directory=" + directory + ", tables=" + tables + ", capacityBytes=" + capacityBytes

@@ -7,29 +7,29 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A storage engine could not do what was asked. The message is for an operator: it says what was expected, names the
- * directory, and says what to do. It never contains a key or a value.
+ * A failure of a backend. The message is for an operator: it says what was expected, names the directory, and says what
+ * to do. It never contains a key or a value.
  */
 public final class StorageException extends Exception {
 
-    /** What the caller may assume, and do. */
+    /** The kind of failure, which tells the caller the backend's state and whether a retry can help. */
     public enum Kind {
         /** Nothing changed; the same call may succeed later (a lock held for a moment, too many readers). */
         TRANSIENT,
         /**
-         * The disk, the engine's map or a quota of the engine is full. Nothing of the refused batch is there; the storage
-         * stays usable and views work. If it was a limit of the engine's own, a batch that only deletes is accepted at once
-         * (the engine keeps room for that in reserve); if it was the disk, as soon as the disk has room again.
+         * The disk is full, or the backend has reached a limit of its own, such as its map size. Nothing of the batch
+         * was applied, and the storage and its views stay usable. At its own limit, a backend must still accept a batch
+         * that only deletes, and reserves space for that. On a full disk, it accepts one once space is free.
          */
         FULL,
         /**
-         * Stored data is damaged or unreadable, or an I/O error leaves its state unknown. The member must stop. It replaces
-         * the engine only for {@link StorageException#damage(String)}.
+         * Stored data is corrupt or unreadable, or an I/O error leaves its state unknown. The member must stop. It
+         * rebuilds the backend only if the exception came from {@link StorageException#damage(String)}.
          */
         CORRUPT,
         /**
-         * Cannot be opened as configured: another engine's directory, an unknown option, a bad value, a directory that
-         * another process holds. Nothing was changed.
+         * The storage cannot be opened as configured: the directory is another backend's or is locked, or an option is
+         * unknown or invalid. Nothing was changed.
          */
         REFUSED
     }
@@ -59,8 +59,8 @@ public final class StorageException extends Exception {
     }
 
     /**
-     * A {@link Kind#CORRUPT} failure because stored bytes are wrong, and not because of an I/O error. The member never uses
-     * the engine again as it is: it rebuilds it from its peers, or stays down.
+     * Creates a {@link Kind#CORRUPT} failure for stored bytes that are wrong, as opposed to an I/O error. The member
+     * never uses these files again: it rebuilds the backend from its peers, or stays down.
      */
     public static StorageException damage(String message) {
         StorageException failure = new StorageException(Kind.CORRUPT, message);
@@ -68,7 +68,7 @@ public final class StorageException extends Exception {
         return failure;
     }
 
-    /** The same with a cause. */
+    /** Creates a failure for corrupt stored bytes, like {@link #damage(String)}, with a cause. */
     public static StorageException damage(String message, Throwable cause) {
         StorageException failure = new StorageException(Kind.CORRUPT, message, cause);
         failure.damage = true;
@@ -76,8 +76,9 @@ public final class StorageException extends Exception {
     }
 
     /**
-     * Whether it was made by {@link #damage(String)}, and neither it nor a cause reports an error of the operating system. Such an
-     * error can hit every member at once, and pass. After any other CORRUPT failure, the next start verifies all rows.
+     * Returns whether this exception came from {@link #damage(String)}, and neither it nor a cause reports an operating
+     * system error. Such an error can be temporary, and hit every member at once. After any other CORRUPT failure, the
+     * next start verifies all rows.
      */
     public boolean isDamage() {
         return damage

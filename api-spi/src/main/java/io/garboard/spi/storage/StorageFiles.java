@@ -11,7 +11,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Optional;
 
-/** What a backend does with files beside its engine, and the JDK does not do right away. */
+/** File utilities for backends: fsync, recovery from a failed fsync, permissions and free space. */
 public final class StorageFiles {
 
     private static final int PIECE_BYTES = 1 << 20;
@@ -20,24 +20,23 @@ public final class StorageFiles {
     private StorageFiles() {}
 
     /**
-     * Forces a file's content, or a directory's entries, to disk. A thread that is interrupted is served too, and stays
-     * interrupted.
+     * Fsyncs a file or a directory. Works on an interrupted thread, and leaves its interrupt flag set.
      *
-     * <p>Not for a file on which an engine in this process holds POSIX locks: closing any descriptor of it gives them up.
+     * <p>Do not use this on a file on which this process holds POSIX locks: closing any descriptor releases them.
      */
     public static void force(Path path) throws IOException {
         DurableFiles.fsync(path);
     }
 
     /**
-     * Writes the beginning of a file once more as it is read, so that the next force puts it on disk. That takes more than
-     * a force where one has failed before: Linux says so once, and then takes for written what is in its memory only. So a
-     * backend calls {@link #noteFailedForce}, and whoever goes on, if {@link #hasFailedForce}, writes back what has not
-     * certainly been forced, forces it, and calls {@link #forgetFailedForce}.
+     * Rewrites the start of a file in place, so that the next fsync writes it to disk. Linux reports a failed fsync
+     * only once, and then treats the unwritten pages as clean, so a second fsync is not enough. After a failed fsync, a
+     * backend calls {@link #noteFailedForce}. If {@link #hasFailedForce} is true at the next open, it writes back all
+     * data that may not be on disk, fsyncs it, and calls {@link #forgetFailedForce}.
      *
-     * <p>Nobody else may write there meanwhile. See {@link #force} for files with locks.
+     * <p>There must be no concurrent writes to the file. See {@link #force} for files with locks.
      *
-     * @param sizeBytes at most so many
+     * @param sizeBytes the maximum number of bytes to rewrite
      */
     public static void writeBack(Path file, long sizeBytes) throws IOException {
         try (RandomAccessFile content = new RandomAccessFile(file.toFile(), "rw")) {
@@ -53,16 +52,16 @@ public final class StorageFiles {
         }
     }
 
-    /** Leaves a file in the storage's directory that lives at least as long as the operating system's memory. */
+    /** Records a failed fsync in a marker file. The marker need only last as long as the page cache. */
     public static void noteFailedForce(Path directory) {
         try {
             Files.write(directory.resolve(FORCE_FAILED), new byte[0]);
         } catch (IOException e) {
-            // The failure itself is reported, and ends the process.
+            // The marker is best effort. The caller reports the failed fsync itself.
         }
     }
 
-    /** Whether a force has failed since the last that was known to work. */
+    /** Returns whether {@link #noteFailedForce} was called since the last {@link #forgetFailedForce}. */
     public static boolean hasFailedForce(Path directory) {
         return !Files.notExists(directory.resolve(FORCE_FAILED));
     }
@@ -72,8 +71,8 @@ public final class StorageFiles {
     }
 
     /**
-     * The first of {@code candidates} from which the system would load a native library: it is writable and not mounted
-     * noexec. One that does not exist is created.
+     * Returns the first candidate directory from which a native library can be loaded: one that is writable and not
+     * mounted noexec. A missing directory is created.
      *
      * @deprecated use {@link ExtractionDirectory}, which also removes the extracted files
      */
@@ -85,15 +84,15 @@ public final class StorageFiles {
                     return Optional.of(directory);
                 }
             } catch (IOException e) {
-                // Not writable: try the next.
+                // This directory is not writable, so try the next candidate.
             }
         }
         return Optional.empty();
     }
 
     /**
-     * Lets nobody but the owner read or write {@code file}, where the file system knows of owners. Another user's file that
-     * is shared only with its group, as Kubernetes' fsGroup does, stays as it is.
+     * Makes {@code file} readable and writable only by its owner, if the file system has POSIX permissions. Another
+     * user's file that is shared only with its group, as by Kubernetes' fsGroup, is left unchanged.
      */
     public static void protect(Path file) throws IOException {
         if (Files.getFileAttributeView(file, PosixFileAttributeView.class) == null) {
@@ -102,7 +101,7 @@ public final class StorageFiles {
         try {
             Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
         } catch (FileSystemException e) {
-            // Only the owner may chmod.
+            // Only the owner may chmod. Accept the file if it grants nothing beyond its owner and group.
             if (!PosixFilePermissions.fromString("rwxrwx---").containsAll(Files.getPosixFilePermissions(file))) {
                 throw e;
             }
@@ -110,7 +109,7 @@ public final class StorageFiles {
     }
 
     /**
-     * Fails before a copy could fill the file system. Keeps some room for the WAL and the commits that go on meanwhile.
+     * Checks that a copy would not fill the file system, leaving headroom for the WAL and concurrent commits.
      *
      * @throws StorageException FULL if {@code bytes} do not fit into {@code directory}
      */
@@ -120,7 +119,7 @@ public final class StorageFiles {
         try {
             usableBytes = Files.getFileStore(directory).getUsableSpace();
         } catch (IOException e) {
-            // Not every mount can tell. The copy fails by itself if it does not fit.
+            // Some mounts do not report their free space. The copy itself then fails if it does not fit.
             return;
         }
         if (usableBytes < neededBytes) {

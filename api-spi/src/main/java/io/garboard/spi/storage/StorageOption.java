@@ -1,10 +1,10 @@
 package io.garboard.spi.storage;
 
 /**
- * One option that a backend understands, given by an operator as {@code --backend-option name=value}.
+ * An option that a backend supports, set by an operator as {@code --backend-option name=value}.
  *
- * @param name as the operator writes it, lower case with hyphens, unit last ({@code map-size-bytes})
- * @param defaultValue what holds when it is not given, in the same notation
- * @param description one sentence: what it does, its unit and range
+ * @param name the option's name, in lower case with hyphens and the unit last ({@code map-size-bytes})
+ * @param defaultValue the default, as an operator would write it
+ * @param description one sentence that gives the option's effect, unit and range
  */
 public record StorageOption(String name, String defaultValue, String description) {}

@@ -5,8 +5,8 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * What an operator set, checked against what a provider declares: unknown names and bad values are refused with a
- * sentence that lists what would be right.
+ * The operator's options, validated against those that a provider declares. Unknown names and invalid values are
+ * refused with a message that says what is expected.
  */
 public final class StorageOptions {
 
@@ -17,9 +17,9 @@ public final class StorageOptions {
     }
 
     /**
-     * Checks the names in {@code config}.
+     * Validates the option names in {@code config}.
      *
-     * @throws StorageException REFUSED if one is not among {@code provider.options()}
+     * @throws StorageException REFUSED if a name is not in {@code provider.options()}
      */
     public static StorageOptions of(StorageConfig config, StateMachineStorageProvider provider)
             throws StorageException {
@@ -35,9 +35,9 @@ public final class StorageOptions {
     }
 
     /**
-     * The whole number given for {@code option}, or its default.
+     * Returns the configured value of {@code option}, or its default, as an integer.
      *
-     * @throws StorageException REFUSED if it is no whole number from {@code min} to {@code max}
+     * @throws StorageException REFUSED if the value is not an integer from {@code min} to {@code max}
      */
     public long wholeNumber(StorageOption option, long min, long max) throws StorageException {
         String text = given.getOrDefault(option.name(), option.defaultValue());
@@ -47,7 +47,7 @@ public final class StorageOptions {
                 return value;
             }
         } catch (NumberFormatException e) {
-            // Falls through to the same refusal as a number out of range.
+            // Reported below, like a number out of range.
         }
         throw refused("backend option " + option.name() + ": '" + text + "' (expected: a whole number from " + min
                 + " to " + max + ")");

@@ -3,10 +3,10 @@ package io.garboard.spi.storage;
 /**
  * A backend's disk usage.
  *
- * @param allocatedBytes what its data files take on disk, etcd's {@code db_total_size}: grows when the engine needs more
- *     room, shrinks only when {@link StateMachineStorage#reclaimSpace} gives room back. Room reserved in the address
- *     space but not on disk does not count
- * @param inUseBytes the part of it that holds live data and the engine's own bookkeeping, etcd's
- *     {@code db_total_size_in_use}: falls when rows are deleted
+ * @param allocatedBytes the disk space of the data files, etcd's {@code db_total_size}. It grows on demand, and shrinks
+ *     only through {@link StateMachineStorage#reclaimSpace} or a rewrite. Address space that is reserved but not
+ *     allocated on disk does not count
+ * @param inUseBytes the allocated bytes that hold live data and the backend's metadata, etcd's
+ *     {@code db_total_size_in_use}. It falls when rows are deleted
  */
 public record StorageSize(long allocatedBytes, long inUseBytes) {}

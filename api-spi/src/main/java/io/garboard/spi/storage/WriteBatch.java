@@ -4,26 +4,26 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes that are applied all or not at all, in the order they were added: of two writes to one key, the later holds.
+ * Writes that are applied atomically, in the order they were added: of two writes to one key, the later wins.
  *
- * <p>A plain list that is filled, committed, cleared and filled again without new garbage. It keeps references: the
- * arrays given to it must not be changed until {@link #clear}, neither by the caller nor by the backend. Not thread-safe.
+ * <p>A batch can be cleared and reused without allocation. It does not copy the arrays given to it, so neither the
+ * caller nor the backend may change them until {@link #clear}. Not thread-safe.
  */
 public final class WriteBatch {
 
     /** Receives the operations of a batch in order. */
     public interface Visitor {
-        /** Sets {@code key} to {@code value}, whether or not it was there. */
+        /** Sets {@code key} to {@code value}, replacing any existing value. */
         void put(Table table, byte[] key, byte[] value) throws StorageException;
 
-        /** Removes {@code key}; a key that is not there is no error. */
+        /** Removes {@code key}. A missing key is not an error. */
         void delete(Table table, byte[] key) throws StorageException;
     }
 
-    /** Makes of a value what is stored of it. */
+    /** Converts a value to its stored form. */
     @FunctionalInterface
     public interface Encoding {
-        /** A fresh array, which is longer by as many bytes for each value. */
+        /** Returns the stored form in a new array. Every value must grow by the same number of bytes. */
         byte[] encode(Table table, byte[] key, byte[] value);
     }
 
@@ -37,14 +37,14 @@ public final class WriteBatch {
     private long sizeBytes;
     private @Nullable Encoding encoding;
 
-    /** Adds "set {@code key} to {@code value}". Both may be empty. */
+    /** Adds a put operation. The key and the value may be empty. */
     public void put(Table table, byte[] key, byte[] value) {
         add(table, key, value);
         puts++;
         sizeBytes += value.length;
     }
 
-    /** Adds "remove {@code key}". */
+    /** Adds a delete operation. */
     public void delete(Table table, byte[] key) {
         add(table, key, null);
     }
@@ -68,10 +68,10 @@ public final class WriteBatch {
     }
 
     /**
-     * The same operations as long as this batch is not changed, with values that are encoded one after the other while a
-     * visitor looks: there are never two copies of all of them. Nothing may be added to it.
+     * Returns a view of this batch that encodes each value as it is visited, so that the values are never all copied at
+     * once. The view is valid until this batch changes, and nothing may be added to it.
      *
-     * @param moreBytes by how many a value becomes longer
+     * @param moreBytes the number of bytes that the encoding adds to each value
      */
     public WriteBatch encoded(int moreBytes, Encoding values) {
         WriteBatch encoded = new WriteBatch();
@@ -85,7 +85,7 @@ public final class WriteBatch {
         return encoded;
     }
 
-    /** Shows every operation to {@code visitor}, in the order they were added; stops at the first exception. */
+    /** Passes every operation to {@code visitor}, in the order they were added. Stops at the first exception. */
     public void forEach(Visitor visitor) throws StorageException {
         for (int i = 0; i < size; i++) {
             byte[] value = values[i];
@@ -97,12 +97,12 @@ public final class WriteBatch {
         }
     }
 
-    /** The number of operations. */
+    /** Returns the number of operations. */
     public int size() {
         return size;
     }
 
-    /** How many of the operations set a row; the others remove one. */
+    /** Returns the number of puts. The other operations are deletes. */
     public int puts() {
         return puts;
     }
@@ -111,12 +111,12 @@ public final class WriteBatch {
         return size == 0;
     }
 
-    /** The bytes of all keys and values together. */
+    /** Returns the total size of all keys and values. */
     public long sizeBytes() {
         return sizeBytes;
     }
 
-    /** Forgets all operations, and every reference with them. */
+    /** Removes all operations, and drops the references to their arrays. */
     public void clear() {
         Arrays.fill(tables, 0, size, null);
         Arrays.fill(keys, 0, size, null);

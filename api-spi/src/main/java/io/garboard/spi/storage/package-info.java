@@ -1,10 +1,10 @@
 /**
- * The storage SPI: what a third party implements to keep Garboard's state in an engine of its choice.
+ * The storage SPI. A plug-in implements it to keep Garboard's state in an embedded database of its choice.
  *
- * <p>Starting points: {@link io.garboard.spi.storage.StateMachineStorageProvider} is what {@link java.util.ServiceLoader}
- * finds, {@link io.garboard.spi.storage.StateMachineStorage} is what it opens. A backend stores ordered bytes: MVCC,
- * leases, watches and consensus are written once, above this interface, and know no engine. The kit in module
- * {@code backend-tck} tests this contract.
+ * <p>{@link java.util.ServiceLoader} finds a {@link io.garboard.spi.storage.StateMachineStorageProvider}, which opens a
+ * {@link io.garboard.spi.storage.StateMachineStorage}. A backend only stores ordered keys and their values. Garboard
+ * implements MVCC, leases, watches and consensus on top of it. The kit in module {@code backend-tck} tests this
+ * contract.
  */
 @NullMarked
 package io.garboard.spi.storage;

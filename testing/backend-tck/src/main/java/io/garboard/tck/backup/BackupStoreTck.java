@@ -20,20 +20,19 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * What {@link BackupStore} promises. A store's test class extends this, and opens stores that are empty before each
- * test.
+ * Tests the {@link BackupStore} contract. A store's test class extends this, and opens an empty store for each test.
  */
 public abstract class BackupStoreTck {
 
-    /** More than any store has in one page of a list. */
+    /** A number of files that exceeds one page of any store's listing. */
     private static final int MANY = 1_050;
-    /** More than goes over a network in one piece. */
+    /** A file size that a remote store must upload in several chunks. */
     private static final int LARGE_BYTES = 40 << 20;
 
     @SuppressWarnings("NullAway.Init")
     private BackupStore store;
 
-    /** Opens the store that is tested. */
+    /** Opens the store under test, which must be empty. */
     protected abstract BackupStore open() throws IOException;
 
     @BeforeEach
@@ -69,7 +68,7 @@ public abstract class BackupStoreTck {
         return noise;
     }
 
-    /** A file is there once it is committed, as a whole, whatever its size. */
+    /** A file of any size is invisible before its commit, and complete afterwards. */
     @Test
     void whatIsCommittedIsThere() throws IOException {
         int[] lengths = {0, 1, 100_000, LARGE_BYTES + 17};
@@ -88,7 +87,7 @@ public abstract class BackupStoreTck {
         assertThat(names()).containsExactlyInAnyOrder("file-0", "file-1", "file-100000", "file-" + (LARGE_BYTES + 17));
     }
 
-    /** Nothing is left of a file that was given up, and asking for it is an error that names it. */
+    /** A file that is closed without a commit is discarded. Opening it fails with an error that names it. */
     @Test
     void whatIsNotCommittedIsNot() throws IOException {
         for (int length : new int[] {0, 10, LARGE_BYTES}) {
@@ -102,7 +101,7 @@ public abstract class BackupStoreTck {
                 .hasMessageContaining("given-up");
     }
 
-    /** An answer may have been lost, or two members save the same. */
+    /** A file may be saved twice: by a retry after a lost response, or by two members. */
     @Test
     void theSameFileMayComeTwice() throws IOException {
         save("twice", noise(1_000));
@@ -133,7 +132,7 @@ public abstract class BackupStoreTck {
         }
     }
 
-    /** Deleting what is not there is no error. */
+    /** A deleted file is no longer listed, and deleting it again is not an error. */
     @Test
     void whatIsDeletedIsGone() throws IOException {
         save("a", noise(10));
@@ -143,7 +142,7 @@ public abstract class BackupStoreTck {
         assertThat(names()).containsExactly("b");
     }
 
-    /** All names are listed, in their order, however many there are. */
+    /** A listing is complete and sorted by name, however many files there are. */
     @Test
     void everythingIsListed() throws Exception {
         List<String> expected = new ArrayList<>();

@@ -1,4 +1,4 @@
-/** The kit that every store of backups must pass. */
+/** The compatibility kit that every backup store must pass. */
 @NullMarked
 package io.garboard.tck.backup;
 

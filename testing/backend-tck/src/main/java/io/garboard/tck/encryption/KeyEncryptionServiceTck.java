@@ -6,7 +6,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Nested;
 
 /**
- * All rules of the key encryption SPI. A service's test extends this and answers what follows; JUnit finds the rest.
+ * Tests the contract of the key encryption SPI. A service's test class extends this, and implements three methods:
  *
  * <pre>{@code
  * final class MyKeyServiceTest extends KeyEncryptionServiceTck {
@@ -18,17 +18,17 @@ import org.junit.jupiter.api.Nested;
  */
 public abstract class KeyEncryptionServiceTck {
 
-    /** The provider under test, a new object or always the same. */
+    /** Returns the provider under test, which may be a new or a shared instance. */
     protected abstract KeyEncryptionServiceProvider provider();
 
     /**
-     * Starts what the provider reaches.
+     * Starts the server, or creates the key files, that the provider uses.
      *
-     * @param temporary an empty directory of this test's own
+     * @param temporary an empty directory for this test alone
      */
     protected abstract KeyServiceFixture start(Path temporary) throws Exception;
 
-    /** For each option a value that it refuses; an option that takes any value is left out. */
+    /** Returns an invalid value for each option, by name. Omit options that accept any value. */
     protected abstract Map<String, String> badOptionValues();
 
     private KeyServiceUnderTest service() {

@@ -18,11 +18,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What all groups of rules share. A rule that hangs fails after three minutes. */
+/** The base class of the key service's rule groups. A rule that hangs fails after three minutes. */
 @Timeout(value = 180, unit = TimeUnit.SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 abstract class KeyRules {
 
-    /** Long enough for a machine that is busy; a rule about time says its own. */
+    /** The default call timeout, long enough for a busy machine. Rules about timeouts set their own. */
     static final long PATIENT_MILLIS = 60_000;
 
     static final byte[] CONTEXT = "a context".getBytes(StandardCharsets.US_ASCII);
@@ -32,7 +32,7 @@ abstract class KeyRules {
     private final List<KeyEncryptionService> opened = new ArrayList<>();
 
     @TempDir
-    @SuppressWarnings("NullAway.Init") // JUnit sets it before a test
+    @SuppressWarnings("NullAway.Init") // injected by JUnit
     Path temporary;
 
     @SuppressWarnings("NullAway.Init") // set before each test
@@ -56,7 +56,7 @@ abstract class KeyRules {
         }
     }
 
-    /** Opens the service; closed after the test at the latest. */
+    /** Opens the service under test, which is closed automatically after the test. */
     KeyEncryptionService open() throws KeyServiceException {
         return open(fixture.options(), PATIENT_MILLIS);
     }
@@ -67,7 +67,7 @@ abstract class KeyRules {
         return service;
     }
 
-    /** {@code length} bytes that look random and are always the same. */
+    /** Returns {@code length} deterministic pseudo-random bytes. */
     static byte[] secret(int length) {
         byte[] secret = new byte[length];
         new SplittableRandom(length).nextBytes(secret);
@@ -89,7 +89,7 @@ abstract class KeyRules {
         return false;
     }
 
-    /** Fails unless {@code call} throws a {@link KeyServiceException} of {@code kind}; returns it. */
+    /** Asserts that {@code call} throws a {@link KeyServiceException} of {@code kind}, and returns the exception. */
     static KeyServiceException assertFails(KeyServiceException.Kind kind, ThrowingCallable call) {
         KeyServiceException thrown = Assertions.catchThrowableOfType(KeyServiceException.class, call);
         Assertions.assertThat(thrown).as("expected a KeyServiceException").isNotNull();

@@ -3,49 +3,49 @@ package io.garboard.tck.encryption;
 import java.util.Map;
 
 /**
- * The world behind a provider, for one test: a key file, a token, a server in the test's own process. Made anew for each
- * test, with one KEK.
+ * Controls the key service that a provider uses in a test, such as a key file, an HSM token or an in-process server.
+ * Each test gets a new fixture, with one key encryption key (KEK).
  */
 public interface KeyServiceFixture {
 
-    /** Options with which the provider reaches it; always the same. */
+    /** Returns the options with which the provider reaches the service. They must not change during a test. */
     Map<String, String> options();
 
-    /** Makes a new version of the KEK the current one, as an operator does it: the open service is not told. */
+    /** Makes a new version of the KEK current, as an operator would, without notifying any open client. */
     void rotate() throws Exception;
 
     /**
-     * Removes every version of the KEK but the current one, as an operator does it.
+     * Removes every version of the KEK except the current one, as an operator would.
      *
-     * @return false if this service has no way to do that; the rule about it is then reported as skipped
+     * @return false if the service cannot remove keys; the rule that needs this is then skipped
      */
     default boolean removeOldKeys() throws Exception {
         return false;
     }
 
-    /** Makes it unreachable: stops the server, takes the file away. */
+    /** Makes the service unreachable, for example by stopping the server or moving the key file. */
     void takeDown() throws Exception;
 
-    /** Makes it reachable again, with the keys it had. */
+    /** Makes the service reachable again after {@link #takeDown}, with the same keys. */
     void bringBack() throws Exception;
 
     /**
-     * From now on lets every call wait without an answer, until {@link #close()}.
+     * Makes the service stop responding, so that every call blocks, until {@link #close()}.
      *
-     * @return false if this service cannot hang, since it asks nobody; the rule about it is then reported as skipped
+     * @return false if the service cannot hang, as with a local key; the rule that needs this is then skipped
      */
     default boolean hang() throws Exception {
         return false;
     }
 
     /**
-     * How many calls, with pauses of 10 milliseconds between them, it may take at most until a service that was brought
-     * back answers again: a client that pauses before it connects again needs some.
+     * Returns how many calls the kit makes, 10 ms apart, while it waits for recovery after {@link #bringBack}. A client
+     * that backs off before reconnecting needs more than one.
      */
     default int recoveryCallsMax() {
         return 3000;
     }
 
-    /** Stops it; called once, after the test. */
+    /** Stops the service. Called once, after the test. */
     void close() throws Exception;
 }

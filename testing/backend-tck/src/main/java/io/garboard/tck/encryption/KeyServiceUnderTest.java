@@ -4,7 +4,7 @@ import io.garboard.spi.encryption.KeyEncryptionServiceProvider;
 import java.nio.file.Path;
 import java.util.Map;
 
-/** What a service's test class said of the service. */
+/** The settings that a subclass of {@link KeyEncryptionServiceTck} supplies to the rules. */
 record KeyServiceUnderTest(
         KeyEncryptionServiceProvider provider, FixtureStarter starter, Map<String, String> badOptionValues) {
 

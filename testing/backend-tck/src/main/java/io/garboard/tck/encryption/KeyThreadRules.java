@@ -15,7 +15,7 @@ import java.util.concurrent.Future;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 
-/** 40x: threads and time. */
+/** Rules 4xx: concurrency, interrupts and timeouts. */
 abstract class KeyThreadRules extends KeyRules {
 
     private static final int THREADS = 4;

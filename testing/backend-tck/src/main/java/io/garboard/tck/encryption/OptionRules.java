@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.ServiceLoader;
 import org.junit.jupiter.api.Test;
 
-/** 30x: the provider, opening, options. */
+/** Rules 3xx: provider discovery and option validation. */
 abstract class OptionRules extends KeyRules {
 
     OptionRules(KeyServiceUnderTest tested) {

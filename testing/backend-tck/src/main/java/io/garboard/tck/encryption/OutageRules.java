@@ -10,7 +10,7 @@ import io.garboard.spi.encryption.WrappedKey;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 
-/** 50x: the service is down, and comes back; closing. */
+/** Rules 5xx: outages of the key service, recovery and closing. */
 abstract class OutageRules extends KeyRules {
 
     private static final long RECOVERY_PAUSE_NANOS = 10_000_000;
@@ -48,7 +48,7 @@ abstract class OutageRules extends KeyRules {
         }
     }
 
-    /** A protocol may pause before it connects again; a caller who repeats the call gets through in the end. */
+    /** Retries {@code check} until it succeeds, because a client may back off before it reconnects. */
     private void awaitRecovery(KeyEncryptionService service) {
         for (int tried = 1; ; tried++) {
             try {

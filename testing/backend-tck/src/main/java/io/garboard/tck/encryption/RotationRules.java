@@ -10,7 +10,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 
-/** 20x: the KEK rotates behind Garboard's back. */
+/** Rules 2xx: the key encryption key is rotated in the service, without notice to Garboard. */
 abstract class RotationRules extends KeyRules {
 
     RotationRules(KeyServiceUnderTest tested) {

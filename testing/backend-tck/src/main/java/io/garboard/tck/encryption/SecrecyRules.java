@@ -15,7 +15,7 @@ import java.util.List;
 import org.assertj.core.api.Assertions;
 import org.junit.jupiter.api.Test;
 
-/** 60x: nothing that can be printed holds the secret. */
+/** Rules 6xx: the secret does not appear in the wrapped bytes, in {@code toString} or in an exception. */
 abstract class SecrecyRules extends KeyRules {
 
     SecrecyRules(KeyServiceUnderTest tested) {
@@ -55,7 +55,7 @@ abstract class SecrecyRules extends KeyRules {
         }
     }
 
-    /** As it is, hexadecimal, in base 64, and as Java prints an array. */
+    /** Returns the encodings in which a secret could leak: raw, hex, Base64 and {@code Arrays.toString}. */
     private static List<byte[]> forms(byte[] secret) {
         return List.of(
                 secret,

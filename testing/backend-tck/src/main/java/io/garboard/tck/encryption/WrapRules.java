@@ -11,7 +11,7 @@ import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** 10x: secrets, contexts, key ids. */
+/** Rules 1xx: wrapping and unwrapping, context binding and key ids. */
 abstract class WrapRules extends KeyRules {
 
     WrapRules(KeyServiceUnderTest tested) {
@@ -70,7 +70,7 @@ abstract class WrapRules extends KeyRules {
         }
     }
 
-    /** A changed byte may be one that does not matter (the case of a letter, say); it never gives another secret. */
+    /** Asserts that a tampered key fails with WRONG_KEY or, if the change is harmless, yields the right secret. */
     private static void assertNotMisread(KeyEncryptionService service, WrappedKey wrapped) {
         try {
             assertThat(service.unwrap(wrapped, CONTEXT)).isEqualTo(secret(32));

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Assumptions;
 
-/** What a backend's test class said of the backend. */
+/** The settings that a subclass of {@link StateMachineStorageTck} supplies to the rules. */
 record BackendUnderTest(
         Class<?> testClass,
         StateMachineStorageProvider provider,
@@ -24,7 +24,7 @@ record BackendUnderTest(
         FileChoice mainFile,
         FileChoice headerFile) {
 
-    /** Picks a file of a closed storage. */
+    /** Selects the file to corrupt in a closed storage's directory. */
     interface FileChoice {
         Path in(Path directory) throws IOException;
     }

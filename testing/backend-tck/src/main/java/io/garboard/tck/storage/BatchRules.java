@@ -11,7 +11,7 @@ import java.util.Arrays;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** 2xx: what a batch does. That it does all or nothing when it fails is among the 8xx, when the process dies the 6xx. */
+/** Rules 2xx: the effects of a batch. Rules 8xx test atomicity on a failed commit, and 6xx on a crash. */
 abstract class BatchRules extends Rules {
 
     BatchRules(BackendUnderTest backend) {

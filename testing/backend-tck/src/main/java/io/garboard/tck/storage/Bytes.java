@@ -4,7 +4,7 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
-/** A byte string that is ordered as the SPI orders keys: unsigned, a prefix before what it is a prefix of. */
+/** An immutable byte string, ordered like the SPI's keys: by unsigned bytes, with a prefix sorting first. */
 final class Bytes implements Comparable<Bytes> {
 
     private static final int SHOWN_BYTES_MAX = 24;
@@ -20,7 +20,6 @@ final class Bytes implements Comparable<Bytes> {
         return new Bytes(array.clone());
     }
 
-    /** A copy. */
     byte[] array() {
         return array.clone();
     }

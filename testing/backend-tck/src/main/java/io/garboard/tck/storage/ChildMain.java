@@ -16,7 +16,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.Semaphore;
 
 /**
- * The child process of the rules about crashes, damage and directories in use. Started by the kit; its arguments are a
+ * The child process that the kit starts for the rules about crashes, corruption and locking. Its arguments are a
  * command, the provider's name, a directory, the number of options, the options, and the command's own arguments.
  */
 public final class ChildMain {
@@ -75,7 +75,7 @@ public final class ChildMain {
         print(ignored < 0 ? "CLOSED" : "unexpected input");
     }
 
-    /** Copies the storage into {@code target}; says "OPEN" before and "COPIED" after. */
+    /** Copies the storage into {@code target}. Prints "OPEN" before and "COPIED" after. */
     private void copy(Path target) throws StorageException {
         StateMachineStorage storage = open(directory);
         print("OPEN");
@@ -84,8 +84,8 @@ public final class ChildMain {
         storage.close();
     }
 
-    /** Commits numbered batches until killed; says "C n" after a commit and "S n" after a sync. */
-    @SuppressWarnings("InfiniteLoopStatement") // ended by kill -9
+    /** Commits numbered batches until killed. Prints "C n" after committing batch n, and "S n" after a sync. */
+    @SuppressWarnings("InfiniteLoopStatement") // the parent kills this process
     private void write(long seed) throws Exception {
         StateMachineStorage storage = open(directory);
         NumberedBatches batches = new NumberedBatches(seed);
@@ -126,8 +126,8 @@ public final class ChildMain {
     }
 
     /**
-     * Opens and reads a storage, and says what came of it in one line: the directory's name and "INTACT" or "CHANGED"
-     * (compared with {@code digest}), "CORRUPT-AT-OPEN", "CORRUPT-AT-READ", or what was thrown.
+     * Opens and reads a storage, and prints one line with the directory's name and the outcome: "INTACT" or "CHANGED"
+     * (compared with {@code digest}), "CORRUPT-AT-OPEN", "CORRUPT-AT-READ", or any other exception.
      */
     private void read(String digest, String name) {
         String outcome;
@@ -152,7 +152,7 @@ public final class ChildMain {
         }
     }
 
-    /** After CORRUPT a backend need not close well, only not hang nor crash. */
+    /** Only logs a failure: after CORRUPT, a backend's close may throw, as long as it does not hang or crash. */
     private static void closeQuietly(StateMachineStorage storage) {
         try {
             storage.close();

@@ -15,12 +15,12 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The same Java with the same class path and flags, running {@link ChildMain}. What it prints is read line by line; what
- * it writes to its error stream goes into the message of a failure.
+ * A child JVM that runs {@link ChildMain} with this JVM's class path and flags. Its standard output is read line by
+ * line, and its standard error is included in failure messages.
  */
 final class ChildProcess implements AutoCloseable {
 
-    /** A child that hangs is killed, and its end noticed. */
+    /** The child is killed after this time, so that a hang cannot block the reader of its output. */
     private static final long LIFE_SECONDS_MAX = 100;
 
     private static final long EXIT_WAIT_SECONDS = 60;
@@ -38,8 +38,8 @@ final class ChildProcess implements AutoCloseable {
     }
 
     /**
-     * Starts {@code command} on {@code directory}; {@code temporary} takes its error stream and, in {@link #scratch}, its
-     * temporary files.
+     * Starts a child that runs {@code command} on {@code directory}. Its standard error and its {@link #scratch}
+     * directory go into {@code temporary}.
      */
     static ChildProcess start(
             BackendUnderTest backend, String command, Path directory, Path temporary, String... arguments)
@@ -47,7 +47,7 @@ final class ChildProcess implements AutoCloseable {
         List<String> line = new ArrayList<>();
         line.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         line.addAll(flags());
-        // Children live for a second or two: the quick compiler saves a processor's time.
+        // A child runs for only a second or two, so using only the C1 compiler saves CPU time.
         line.add("-XX:TieredStopAtLevel=1");
         line.add("-Djava.io.tmpdir=" + Files.createDirectories(scratch(temporary)));
         line.add("-XX:ErrorFile=" + temporary.resolve("crash.log"));
@@ -69,12 +69,12 @@ final class ChildProcess implements AutoCloseable {
                 errors);
     }
 
-    /** Where the children that were started with {@code temporary} have {@code java.io.tmpdir}. */
+    /** Returns the {@code java.io.tmpdir} of the children that were started with {@code temporary}. */
     static Path scratch(Path temporary) {
         return temporary.resolve("scratch");
     }
 
-    /** This process's flags, but for agents (debugger, coverage), which listen on a port or write a file. */
+    /** Returns this JVM's flags, except for agents (debugger, coverage), which open a port or write a file. */
     private static List<String> flags() {
         return ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
                 .filter(flag -> !flag.startsWith("-agent") && !flag.startsWith("-javaagent"))
@@ -100,21 +100,21 @@ final class ChildProcess implements AutoCloseable {
         return process.isAlive();
     }
 
-    /** Ends the child's standard input, which tells it to go on. */
+    /** Closes the child's standard input, which tells a "hold" command to close its storage and exit. */
     void closeInput() throws IOException {
         process.getOutputStream().close();
     }
 
     /**
-     * Kills it as kill -9 does, and waits until it is gone. By its handle: {@link Process#destroyForcibly} would also throw
-     * away what it has printed and nobody has read yet.
+     * Kills the child with SIGKILL, and waits for its exit. Uses the process handle, because
+     * {@link Process#destroyForcibly} would also discard the unread output.
      */
     void kill() {
         process.toHandle().destroyForcibly();
         process.onExit().join();
     }
 
-    /** Waits for it to end by itself and returns its exit value; fails if it hangs. */
+    /** Waits for the child to exit, and returns its exit code. Fails on a timeout. */
     int awaitExit() throws IOException, InterruptedException {
         if (!process.waitFor(EXIT_WAIT_SECONDS, TimeUnit.SECONDS)) {
             throw failure("it hangs");

@@ -14,7 +14,7 @@ import java.util.concurrent.CountDownLatch;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 
-/** 95x: closing. */
+/** Rules 95x: closing a storage, its views and their cursors. */
 abstract class CloseRules extends Rules {
 
     CloseRules(BackendUnderTest backend) {
@@ -140,7 +140,7 @@ abstract class CloseRules extends Rules {
         storage.commit(batch);
     }
 
-    @SuppressWarnings("InfiniteLoopStatement") // ended by the exception
+    @SuppressWarnings("InfiniteLoopStatement") // throws once the storage is closed
     private static void scanForever(StateMachineStorage storage, CountDownLatch reading) throws StorageException {
         try (ReadView view = storage.openReadView()) {
             while (true) {
@@ -154,7 +154,7 @@ abstract class CloseRules extends Rules {
         }
     }
 
-    @SuppressWarnings("InfiniteLoopStatement") // ended by the exception
+    @SuppressWarnings("InfiniteLoopStatement") // throws once the storage is closed
     private static void openForever(StateMachineStorage storage, CountDownLatch reading) throws StorageException {
         while (true) {
             try (ReadView view = storage.openReadView()) {
@@ -164,7 +164,7 @@ abstract class CloseRules extends Rules {
         }
     }
 
-    @SuppressWarnings("InfiniteLoopStatement") // ended by the exception
+    @SuppressWarnings("InfiniteLoopStatement") // throws once the storage is closed
     private static void getForever(StateMachineStorage storage, CountDownLatch reading) throws StorageException {
         try (ReadView view = storage.openReadView()) {
             while (true) {

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** 7xx: copies of a storage in use. */
+/** Rules 7xx: copying an open storage with {@code copyTo}. */
 abstract class CopyRules extends Rules {
 
     CopyRules(BackendUnderTest backend) {
@@ -141,7 +141,7 @@ abstract class CopyRules extends Rules {
         model.assertHeldBy(open(source), TABLES);
     }
 
-    /** Kills a child as soon as there is a file in its target, or it says that it is done. */
+    /** Starts a child that copies {@code source}, and kills it as soon as a file appears in {@code target}. */
     private void killWhileCopying(Path source, Path target) throws Exception {
         try (ChildProcess child = ChildProcess.start(backend, "copy", source, temporary, target.toString())) {
             child.expect("OPEN");

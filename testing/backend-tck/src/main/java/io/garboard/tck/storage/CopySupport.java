@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
-/** Detects whether a backend overrides the optional {@code copyTo}. Calling it would mistake a broken one for none. */
+/** Detects an override of {@code copyTo} by reflection. A trial call could mistake a broken one for the default. */
 final class CopySupport {
 
     private static final Map<List<Object>, Boolean> DETECTED = new ConcurrentHashMap<>();
@@ -28,7 +28,7 @@ final class CopySupport {
                                 .getDeclaringClass()
                         != StateMachineStorage.class;
             } catch (IOException | StorageException | NoSuchMethodException | RuntimeException e) {
-                // No rule is skipped, and the rules report why the backend does not open or close.
+                // Assume support, so that the rules run and report why the backend fails to open or close.
                 return true;
             }
         });

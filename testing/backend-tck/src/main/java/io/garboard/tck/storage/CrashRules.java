@@ -10,9 +10,7 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/**
- * 6xx: what is there after the storage was closed, or the process killed. {@code -Dtck.kill.rounds=N} kills more often.
- */
+/** Rules 6xx: the data after a close or a kill. {@code -Dtck.kill.rounds=N} sets the number of kills. */
 abstract class CrashRules extends Rules {
 
     private static final int ROUNDS = Integer.getInteger("tck.kill.rounds", 8);
@@ -53,7 +51,7 @@ abstract class CrashRules extends Rules {
         }
     }
 
-    /** Lets a child write, kills it while it does, and returns the last batch that it said was synced. */
+    /** Kills a child while it commits batches, and returns the number of the last one that it reported as synced. */
     private long writeAndKill(Path directory, long seed, int commits) throws Exception {
         try (ChildProcess child = ChildProcess.start(backend, "write", directory, temporary, Long.toString(seed))) {
             child.expect("OPEN");
@@ -83,7 +81,7 @@ abstract class CrashRules extends Rules {
         if (!line.matches("[CS] ?[0-9]*")) {
             throw child.failure("it printed " + line);
         }
-        // The last line of a killed child may be cut short; a number cut short is smaller, so it claims no more.
+        // A killed child's last line may be truncated. That only lowers the number, so it is a safe lower bound.
         return line.startsWith("S ") && line.length() > 2 ? Long.parseLong(line.substring(2)) : 0;
     }
 

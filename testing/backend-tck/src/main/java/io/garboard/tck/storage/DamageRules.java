@@ -15,8 +15,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * 90x: damaged files. The backend's test picks the files, after a clean close. Damaged storages are read in a
- * child process, so that a crash of the JVM or a hang is a failed rule and no more.
+ * Rules 90x: corrupt files. The backend's test class picks the files, which are corrupted after a clean close. A child
+ * process reads them, so that a JVM crash or a hang only fails the rule.
  */
 abstract class DamageRules extends Rules {
 
@@ -102,8 +102,8 @@ abstract class DamageRules extends Rules {
     }
 
     /**
-     * Anywhere in the file if the backend detects flips; else within a value, which is where it may answer with what it
-     * does not know to be damaged.
+     * Picks a position to corrupt: anywhere in the file if the backend detects bit flips, and otherwise inside a value,
+     * where the contract allows corruption to go undetected.
      */
     private long position(DamagedFile file, SplittableRandom random) throws Exception {
         if (backend.detectsBitFlips()) {

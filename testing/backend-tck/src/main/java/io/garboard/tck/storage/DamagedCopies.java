@@ -8,10 +8,10 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.assertj.core.api.Assertions;
 
-/** Copies of a closed storage's files, each damaged in another way, and read by one child process. */
+/** Copies of a closed storage's files, each corrupted in a different way, and all read by one child process. */
 final class DamagedCopies {
 
-    /** What is done to a file. */
+    /** A way to corrupt a file. */
     interface Damage {
         void apply(DamagedFile file) throws Exception;
     }
@@ -38,7 +38,7 @@ final class DamagedCopies {
         names.add(name);
     }
 
-    /** Fails unless what came of every copy matches {@code pattern}, and the child ended well. */
+    /** Asserts that the outcome of reading each copy matches {@code pattern}, and that the child exits with 0. */
     void assertOutcomes(BackendUnderTest backend, Path temporary, String pattern)
             throws IOException, InterruptedException {
         List<String> arguments = new ArrayList<>(names);

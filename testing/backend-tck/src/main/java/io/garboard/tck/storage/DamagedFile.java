@@ -9,12 +9,12 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.stream.Stream;
 
-/** A file to be damaged. */
+/** Operations that corrupt a file. */
 record DamagedFile(Path path) {
 
     private static final int PATTERN_BYTES = 16;
 
-    /** The largest file, which is taken for the main one. */
+    /** Returns the largest file in {@code directory}, which is assumed to be the main data file. */
     static DamagedFile largestIn(Path directory) throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
             return new DamagedFile(files.filter(file -> !file.endsWith(EngineMarker.FILE_NAME))
@@ -50,7 +50,7 @@ record DamagedFile(Path path) {
         }
     }
 
-    /** Where a piece of {@code value} is; a backend that stores values otherwise than as they are must detect flips. */
+    /** Returns the file offset of the middle of {@code value}. Fails if the backend does not store it verbatim. */
     long positionOf(byte[] value) throws IOException {
         byte[] all = Files.readAllBytes(path);
         int inside = value.length / 2;

@@ -9,7 +9,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
-/** Tells two contents apart. */
+/** Hashes a storage's rows, so that two processes can compare its content. */
 final class Digest {
 
     private final MessageDigest sha256;
@@ -22,7 +22,7 @@ final class Digest {
         }
     }
 
-    /** Of all rows that {@code view} shows. */
+    /** Returns the SHA-256 of all rows in {@code view}, in hex. */
     static String of(ReadView view) throws StorageException {
         Digest digest = new Digest();
         for (Table table : Rules.TABLES) {

@@ -10,7 +10,7 @@ import io.garboard.spi.storage.WriteBatch;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** 83x: the disk is full, a real one. */
+/** Rules 83x: behavior on a real file system that is full. */
 abstract class DiskFullRules extends Rules {
 
     private static final int ROWS_PER_BATCH = 64;

@@ -13,7 +13,7 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** 81x: a limit of the engine's own is reached. See {@link Fullness}. */
+/** Rules 81x: the backend reaches a size limit of its own. See {@link Fullness}. */
 abstract class FullRules extends Rules {
 
     private static final int ROWS_PER_BATCH = 32;
@@ -109,7 +109,7 @@ abstract class FullRules extends Rules {
         model.assertHeldBy(storage, TABLES);
     }
 
-    /** Whether the backend says it is never full; then checks that. */
+    /** Returns whether the backend claims to have no size limit and, if so, verifies that claim. */
     private boolean neverFull() throws IOException, StorageException {
         if (backend.fullness().whyNever() == null) {
             return false;
@@ -131,7 +131,7 @@ abstract class FullRules extends Rules {
         return open(directory("storage"), fullness.capacityBytes(), fullness.options());
     }
 
-    /** Commits batches until one is refused, then rows until there is not even room for one; returns the batches. */
+    /** Commits batches and then ever smaller rows until none fits. Returns the number of accepted batches. */
     private static int fill(StateMachineStorage storage, Model model) throws StorageException {
         int batches = fillWithBatches(storage, model);
         for (int valueBytes = VALUE_BYTES; valueBytes > 10; valueBytes /= 4) {
@@ -176,7 +176,7 @@ abstract class FullRules extends Rules {
         }
     }
 
-    /** A batch that deletes, replaces and adds before it comes to what does not fit. */
+    /** Returns a batch whose large rows follow a delete and two small puts, which a failure must roll back. */
     private static WriteBatch batch(int number) {
         SplittableRandom random = new SplittableRandom(number);
         WriteBatch batch = new WriteBatch();
@@ -219,7 +219,7 @@ abstract class FullRules extends Rules {
         }
     }
 
-    /** A full engine may have no room to reclaim in. */
+    /** Reclaims space and tolerates FULL, because a full backend may lack the working space. */
     private static void reclaim(StateMachineStorage storage) throws StorageException {
         try {
             for (int i = 0; i < 1000 && storage.reclaimSpace(1 << 20) > 0; i++) {}

@@ -4,12 +4,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How the kit drives a backend to {@code FULL} by a limit of the backend's own: a configuration under which it takes no
- * more than {@link #WITHIN_BYTES} of rows. A backend without any such limit says so, and the kit then holds it to that.
+ * Tells the kit how to reach a backend's own size limit: a configuration under which commits fail with {@code FULL}
+ * within {@link #WITHIN_BYTES} of rows. A backend without such a limit uses {@link #never}.
  */
 public final class Fullness {
 
-    /** The kit gives up, and fails, when so many bytes of rows were taken and nothing was full. */
+    /** A rule fails if the backend accepts this many bytes of rows without reporting {@code FULL}. */
     public static final long WITHIN_BYTES = 192L << 20;
 
     static final long DEFAULT_CAPACITY_BYTES = 1L << 30;
@@ -24,17 +24,17 @@ public final class Fullness {
         this.whyNever = whyNever;
     }
 
-    /** Full soon if opened with {@code capacityBytes} in its configuration. */
+    /** Declares that the backend fills up when it is opened with this {@code capacityBytes}. */
     public static Fullness byCapacity(long capacityBytes) {
         return new Fullness(capacityBytes, Map.of(), null);
     }
 
-    /** Full soon if opened with these options (beside those of {@link StateMachineStorageTck#options}). */
+    /** Declares that the backend fills up with these options, added to {@link StateMachineStorageTck#options}. */
     public static Fullness byOptions(Map<String, String> options) {
         return new Fullness(DEFAULT_CAPACITY_BYTES, Map.copyOf(options), null);
     }
 
-    /** Never full but when the disk is: the kit checks that it takes several times the capacity it was opened with. */
+    /** Declares that only the disk limits the backend. The kit then writes four times the configured capacity. */
     public static Fullness never(String why) {
         return new Fullness(8L << 20, Map.of(), why);
     }

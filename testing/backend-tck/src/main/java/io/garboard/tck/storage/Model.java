@@ -14,12 +14,11 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** What a storage must hold: one {@link TreeMap} a table, found by name. Not thread-safe. */
+/** The expected content of a storage: one {@link TreeMap} per table name. Not thread-safe. */
 final class Model {
 
     private final Map<String, NavigableMap<Bytes, Bytes>> tables = new TreeMap<>();
 
-    /** Applies {@code batch} as the contract says a storage does. */
     void apply(WriteBatch batch) throws StorageException {
         batch.forEach(new WriteBatch.Visitor() {
             @Override
@@ -34,7 +33,6 @@ final class Model {
         });
     }
 
-    /** The rows of {@code table}, to be looked at only. */
     NavigableMap<Bytes, Bytes> rows(Table table) {
         return Collections.unmodifiableNavigableMap(mutableRows(table));
     }
@@ -49,14 +47,14 @@ final class Model {
         return copy;
     }
 
-    /** Fails unless {@code storage} holds exactly this in {@code tables}. */
+    /** Asserts that {@code storage} holds exactly the model's rows in {@code tables}. */
     void assertHeldBy(StateMachineStorage storage, Collection<Table> tables) throws StorageException {
         try (ReadView view = storage.openReadView()) {
             assertSeenBy(view, tables);
         }
     }
 
-    /** Fails unless {@code view} shows exactly this in {@code tables}. */
+    /** Asserts that {@code view} shows exactly the model's rows in {@code tables}. */
     void assertSeenBy(ReadView view, Collection<Table> tables) throws StorageException {
         for (Table table : tables) {
             String difference = difference(view, table, new byte[0], null);
@@ -66,7 +64,7 @@ final class Model {
         }
     }
 
-    /** What a scan of {@code table} shows other than it should, or null. */
+    /** Describes the first difference between a scan of the range and the model, or returns null if there is none. */
     @Nullable
     String difference(ReadView view, Table table, byte[] from, byte @Nullable [] to) throws StorageException {
         Iterator<Map.Entry<Bytes, Bytes>> expected =

@@ -15,7 +15,7 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** 99x: random operations, compared with a {@link Model} all along. {@code -Dtck.seeds=N} runs more seeds. */
+/** Rules 99x: random operations, checked against a {@link Model}. {@code -Dtck.seeds=N} runs more seeds. */
 abstract class ModelRules extends Rules {
 
     private static final int SEEDS = Integer.getInteger("tck.seeds", 5);
@@ -30,7 +30,7 @@ abstract class ModelRules extends Rules {
         backend.seeds().each(SEEDS, seed -> new Run(seed).run());
     }
 
-    /** A view and what it must show. */
+    /** An open view and its expected content. */
     private record Held(ReadView view, Model model) {}
 
     /** One seed's sequence of operations. */
@@ -101,7 +101,7 @@ abstract class ModelRules extends Rules {
             model.apply(batch);
         }
 
-        /** One of the keys that are there, or a new one. */
+        /** Returns a random key, which may or may not exist in {@code table}. */
         private byte[] key(Table table) {
             byte[] key = newKey();
             if (random.nextBoolean()) {

@@ -9,9 +9,9 @@ import java.nio.ByteBuffer;
 import java.util.SplittableRandom;
 
 /**
- * An endless sequence of batches that follows from a seed alone. Each writes its number in a row, so that a storage that
- * holds exactly batches 1 to k says k, and k says what else it must hold. The rows are bounded: each batch deletes what an
- * earlier one added, as compaction does.
+ * An endless sequence of batches, determined by a seed. Each batch writes its number to a fixed row, so a storage with
+ * batches 1 to k reveals k, from which its expected content follows. The number of rows is bounded: each batch deletes
+ * rows that an earlier one added, as compaction does.
  */
 final class NumberedBatches {
 
@@ -29,7 +29,7 @@ final class NumberedBatches {
         this.seed = seed;
     }
 
-    /** The batch numbered {@code number}, from 1. */
+    /** Returns the batch with this number, counted from 1. */
     WriteBatch batch(long number) {
         SplittableRandom random = new SplittableRandom(seed * 1_000_003 + number);
         WriteBatch batch = new WriteBatch();
@@ -75,7 +75,7 @@ final class NumberedBatches {
         return value == null ? 0 : ByteBuffer.wrap(value).getLong();
     }
 
-    /** What a storage with batches 1 to {@code number} holds. Cheap if numbers are asked for in ascending order. */
+    /** Returns the expected content after batches 1 to {@code number}. Cheap if called in ascending order. */
     Model modelAt(long number) throws StorageException {
         if (number < modelled) {
             model = new Model();
@@ -87,7 +87,7 @@ final class NumberedBatches {
         return model;
     }
 
-    /** Fails unless {@code view} shows exactly batches 1 to k; returns k. */
+    /** Asserts that {@code view} shows exactly the batches 1 to k for some k, and returns k. */
     long assertWholePrefix(ReadView view) throws StorageException {
         long last = last(view);
         try {

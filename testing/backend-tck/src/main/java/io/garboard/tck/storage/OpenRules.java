@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** 50x: whose directory it is, options, and who may have it open. */
+/** Rules 501 to 514: directory ownership, locking and option validation. */
 abstract class OpenRules extends Rules {
 
     OpenRules(BackendUnderTest backend) {
@@ -43,7 +43,7 @@ abstract class OpenRules extends Rules {
 
     @Test
     void rule_503_a_directory_that_is_marked_and_nothing_else_is_created() throws Exception {
-        // A crash right after the marker was written leaves this.
+        // Simulates a crash right after the marker was written.
         Path directory = directory("storage");
         EngineMarker.claim(directory, backend.provider().name());
         put(open(directory), OTHER, "k", "v");

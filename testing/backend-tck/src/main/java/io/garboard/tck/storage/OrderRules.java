@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** 10x: the order of keys, and the bounds of a scan. */
+/** Rules 10x: key order and scan bounds. */
 abstract class OrderRules extends Rules {
 
     OrderRules(BackendUnderTest backend) {
@@ -126,7 +126,7 @@ abstract class OrderRules extends Rules {
         model.assertHeldBy(storage, TABLES);
     }
 
-    /** Keys around the length at which engines truncate or refuse, most of them sharing a prefix longer than that. */
+    /** Returns keys with long common prefixes, and lengths around typical key limits (255 and 511 bytes). */
     private static List<byte[]> longKeys() {
         byte[] stem = new byte[600];
         Arrays.fill(stem, (byte) 'p');

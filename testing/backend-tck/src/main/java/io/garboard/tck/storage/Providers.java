@@ -3,7 +3,7 @@ package io.garboard.tck.storage;
 import io.garboard.spi.storage.StateMachineStorageProvider;
 import java.util.ServiceLoader;
 
-/** Finds providers as the server does. */
+/** Finds providers through ServiceLoader, as the server does. */
 final class Providers {
 
     private Providers() {}

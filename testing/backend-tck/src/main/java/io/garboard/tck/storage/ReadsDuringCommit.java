@@ -12,13 +12,16 @@ import java.util.BitSet;
 import java.util.concurrent.CountDownLatch;
 
 /**
- * One large commit, and views that are opened, read and closed one after another while it is in progress. How far the
- * commit is, is told by the processor time of its thread: unlike the clock, that stands still when the thread does, so a
- * reader that waits for the commit can never have begun and ended within one tenth of its work, however busy the machine.
+ * Detects whether a large commit blocks readers, by repeatedly opening, reading and closing views during it. The
+ * commit's progress is measured in its thread's CPU time, which stops while the thread is not running. A read that
+ * waits for the commit thus cannot start and end within one tenth of that time, however busy the machine is.
  */
 final class ReadsDuringCommit {
 
-    /** The first and the last tenth do not count: a backend may hold a lock at its ends for a moment. */
+    /**
+     * The number of slices of a commit's CPU time, out of ten, that must contain a whole read. The first and the last
+     * are exempt, because a backend may briefly hold a lock there.
+     */
     static final int TENTHS = 8;
 
     private static final int ROWS = 80_000;
@@ -41,7 +44,7 @@ final class ReadsDuringCommit {
         }
     }
 
-    /** The tenths of the commit's work, counted from 0, in each of which a read began and ended. */
+    /** Runs the commit, and returns the tenths of its CPU time (counted from 0) that contained a whole read. */
     BitSet tenths() throws Exception {
         long[] work = new long[READS_MAX];
         int reads = 0;

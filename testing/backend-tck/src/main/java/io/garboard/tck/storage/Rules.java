@@ -23,7 +23,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What all groups of rules share. A rule that hangs fails after three minutes. */
+/** The base class of the storage rule groups. A rule that hangs fails after three minutes. */
 @Timeout(value = 180, unit = TimeUnit.SECONDS, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 abstract class Rules {
 
@@ -37,7 +37,7 @@ abstract class Rules {
     private final List<StateMachineStorage> opened = new ArrayList<>();
 
     @TempDir
-    @SuppressWarnings("NullAway.Init") // JUnit sets it before a test
+    @SuppressWarnings("NullAway.Init") // injected by JUnit
     Path temporary;
 
     Rules(BackendUnderTest backend) {
@@ -51,12 +51,12 @@ abstract class Rules {
         }
     }
 
-    /** A new empty directory. */
+    /** Returns a subdirectory of the test's temporary directory, creating it if necessary. */
     Path directory(String name) throws IOException {
         return Files.createDirectories(temporary.resolve(name));
     }
 
-    /** Opens the storage of this test, anew after it was closed; closed after the test at the latest. */
+    /** Opens or reopens the test's default storage, which is closed automatically after the test. */
     StateMachineStorage open() throws IOException, StorageException {
         return open(directory("storage"));
     }
@@ -127,7 +127,7 @@ abstract class Rules {
         return keys;
     }
 
-    /** Fails unless {@code call} throws a {@link StorageException} of {@code kind}; returns it. */
+    /** Asserts that {@code call} throws a {@link StorageException} of {@code kind}, and returns the exception. */
     static StorageException assertFails(StorageException.Kind kind, ThrowingCallable call) {
         StorageException thrown = Assertions.catchThrowableOfType(StorageException.class, call);
         Assertions.assertThat(thrown).as("expected a StorageException").isNotNull();

@@ -3,7 +3,7 @@ package io.garboard.tck.storage;
 import java.util.SplittableRandom;
 
 /**
- * Runs a randomised rule over several seeds, each of which replays by itself: {@code -Dseed=N}.
+ * Runs a randomized rule with several seeds. {@code -Dseed=N} replays a single seed.
  *
  * @param testClass the backend's test class, named in the command that replays a failure
  */

@@ -11,7 +11,7 @@ import io.garboard.spi.storage.WriteBatch;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** 11x: keys and values of every length. */
+/** Rules 11x: the supported lengths of keys and values. */
 abstract class SizeRules extends Rules {
 
     private static final int KIB = 1 << 10;

@@ -8,8 +8,8 @@ import java.util.List;
 import org.junit.jupiter.api.Assumptions;
 
 /**
- * A file system of 48 MiB, a third of it taken by a file that can be removed to make room. It is a tmpfs, which root may
- * mount; for anyone else {@code -Dtck.small.disk=DIR} names an empty directory on such a file system.
+ * A file system of 48 MiB, a third of which is filled by a ballast file that a test can delete to free space. As root
+ * it mounts a tmpfs. Otherwise, {@code -Dtck.small.disk=DIR} names an empty directory on such a file system.
  */
 final class SmallDisk implements AutoCloseable {
 
@@ -27,7 +27,7 @@ final class SmallDisk implements AutoCloseable {
         Files.write(ballast, new byte[BALLAST_MIB << 20]);
     }
 
-    /** Mounts it in {@code mountPoint}; a test is reported as aborted, with the reason, where that is not possible. */
+    /** Mounts a tmpfs, unless {@code tck.small.disk} is set. Skips the test if mounting fails. */
     static SmallDisk mount(Path mountPoint) throws IOException {
         String given = System.getProperty("tck.small.disk");
         if (given != null) {
@@ -46,12 +46,11 @@ final class SmallDisk implements AutoCloseable {
         return Files.createDirectories(root.resolve(name));
     }
 
-    /** Makes room again. */
     void removeBallast() throws IOException {
         Files.delete(ballast);
     }
 
-    /** Takes all room that is left. */
+    /** Uses up all remaining free space. */
     void fillUp() throws IOException {
         byte[] chunk = new byte[64 << 10];
         try (var out = Files.newOutputStream(root.resolve("filler"))) {
@@ -71,7 +70,7 @@ final class SmallDisk implements AutoCloseable {
         }
     }
 
-    /** Runs a command; returns what it complained of. */
+    /** Runs a command. Returns its output if it fails, and an empty string if it succeeds. */
     private static String run(String... command) {
         try {
             Process process = new ProcessBuilder(List.of(command))

@@ -17,7 +17,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** 80x: size, and space given back. */
+/** Rules 80x: reported sizes, reclaiming space and rewriting. */
 abstract class SpaceRules extends Rules {
 
     private static final int BATCHES = 32;
@@ -265,7 +265,7 @@ abstract class SpaceRules extends Rules {
         return model;
     }
 
-    /** Leaves one row in 64. */
+    /** Deletes 63 of every 64 rows. */
     private static void deleteMost(StateMachineStorage storage, Model model) throws StorageException {
         for (int i = 0; i < BATCHES; i++) {
             WriteBatch batch = new WriteBatch();

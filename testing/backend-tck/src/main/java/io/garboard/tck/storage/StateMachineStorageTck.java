@@ -9,7 +9,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Nested;
 
 /**
- * All rules of the storage SPI. A backend's test extends this and answers what follows; JUnit finds the rest.
+ * Tests the contract of the storage SPI. A backend's test class extends this, and implements three methods:
  *
  * <pre>{@code
  * final class MyStorageTest extends StateMachineStorageTck {
@@ -19,34 +19,34 @@ import org.junit.jupiter.api.Nested;
  * }
  * }</pre>
  *
- * <p>The provider must be found by {@link java.util.ServiceLoader} on the test's class path: rules about crashes start
- * child processes with the same Java, class path and flags. System properties: {@code seed} replays one seed, {@code
- * tck.seeds} and {@code tck.kill.rounds} run more of them, {@code tck.small.disk} names a directory on a small file system
- * where the kit may not mount one.
+ * <p>{@link java.util.ServiceLoader} must find the provider on the test's class path, because the crash rules start
+ * child JVMs with the same class path and flags. System properties: {@code seed} replays one seed, {@code tck.seeds}
+ * and {@code tck.kill.rounds} set the number of seeds and kills, and {@code tck.small.disk} names a directory on a
+ * small file system, for users who may not mount one.
  */
 public abstract class StateMachineStorageTck {
 
-    /** The provider under test, a new object or always the same. */
+    /** Returns the provider under test, which may be a new or a shared instance. */
     protected abstract StateMachineStorageProvider provider();
 
     /**
-     * How to fill it. A backend with a limit of its own (a map size, a quota) shows how it is reached soon; one without
-     * says {@link Fullness#never}, and is held to that.
+     * Returns a configuration under which the backend quickly reaches its own size limit, such as a map size or a
+     * quota. A backend without such a limit returns {@link Fullness#never}, which the kit verifies.
      */
     protected abstract Fullness fullness();
 
     /**
-     * Whether a bit that flipped anywhere in its main file never changes what is read: it is found, or did not matter. If
-     * not, the kit damages values alone, and checks that nothing worse comes of it than a changed value.
+     * Returns whether every bit flip in the backend's main file is either detected or has no effect on reads. If not,
+     * the kit corrupts only values, and checks that the worst result is a changed value.
      */
     protected abstract boolean detectsBitFlips();
 
-    /** Options that every storage of this test is opened with, so that one backend can be tested in several ways. */
+    /** Returns the options for every storage that the kit opens. Override this to test another configuration. */
     protected Map<String, String> options() {
         return Map.of();
     }
 
-    /** For each option a value that it refuses; an option that takes any value is left out. */
+    /** Returns an invalid value for each option, by name. Omit options that accept any value. */
     protected Map<String, String> badOptionValues() {
         return provider().options().stream().collect(Collectors.toMap(StorageOption::name, option -> "~ no value ~"));
     }
@@ -59,12 +59,12 @@ public abstract class StateMachineStorageTck {
         return CopySupport.isImplemented(provider(), options());
     }
 
-    /** A file with rows of the closed storage in {@code directory}, to be corrupted. By default the largest there. */
+    /** Returns the data file of a closed storage that the kit corrupts. By default, this is the largest file. */
     protected Path mainFile(Path directory) throws IOException {
         return DamagedFile.largestIn(directory).path();
     }
 
-    /** The file whose start the engine validates when it opens, such as a manifest. By default {@link #mainFile}. */
+    /** Returns the file whose header is validated on open, such as a manifest. By default {@link #mainFile}. */
     protected Path headerFile(Path directory) throws IOException {
         return mainFile(directory);
     }

@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** 52x: what a table is on disk. */
+/** Rules 52x: tables are independent of each other, and are identified on disk by name. */
 abstract class TableRules extends Rules {
 
     TableRules(BackendUnderTest backend) {

@@ -5,7 +5,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Takes values from where an engine shows them. */
+/** Collects the values that a backend delivers through either method of {@link ValueTarget}. */
 final class TakenValues implements ValueTarget {
 
     private final List<ByteBuffer> buffers = new ArrayList<>();
@@ -23,7 +23,7 @@ final class TakenValues implements ValueTarget {
                 ByteBuffer.allocate(sizeBytes).put(0, memory, offset, sizeBytes).position(sizeBytes));
     }
 
-    /** What came, in this order; only what was put in, if an engine left room unused. */
+    /** Returns the collected values in order, each limited to the bytes that the backend actually wrote. */
     List<Bytes> values() {
         return buffers.stream().map(TakenValues::bytes).toList();
     }

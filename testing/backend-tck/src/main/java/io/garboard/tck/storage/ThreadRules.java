@@ -15,7 +15,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/** 4xx: which calls may come from which threads. */
+/** Rules 4xx: concurrent readers, calls from changing threads, and interrupts. */
 abstract class ThreadRules extends Rules {
 
     private static final int ROWS = 200;
@@ -32,9 +32,8 @@ abstract class ThreadRules extends Rules {
         StateMachineStorage storage = open();
         writeGeneration(storage, 0);
         AtomicLong committed = new AtomicLong();
-        // A reader met the writer when it sees another generation than in its view before. Views alone do not count: on
-        // a
-        // busy machine a reader reads hundreds of them while the writer waits for a processor.
+        // Counts the views in which a reader saw a new generation, which proves an overlap with the writer. Counting
+        // all views would not: on a busy machine, a reader opens hundreds while the writer waits for a CPU.
         Semaphore meetings = new Semaphore(0);
         try (Workers workers = new Workers()) {
             for (int i = 0; i < READERS; i++) {
@@ -77,7 +76,7 @@ abstract class ThreadRules extends Rules {
         }
     }
 
-    /** The generation that all rows are of; fails if there are two. */
+    /** Returns the generation number in the view's rows, and fails unless all rows have the same one. */
     private static long onlyGeneration(ReadView view) throws StorageException {
         long generation =
                 ByteBuffer.wrap(requireValue(view.get(OTHER, bytes(1)))).getLong();

@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** 30x: what a read view shows, in one thread. */
+/** Rules 3xx: snapshot isolation and the read methods of a view, on a single thread. */
 abstract class ViewRules extends Rules {
 
     private static final int ROWS = 500;
@@ -284,7 +284,7 @@ abstract class ViewRules extends Rules {
         try (ReadView view = storage.openReadView()) {
             assertCopied(view, keys, keys.size(), model);
             assertCopied(view, List.of(), 0, model);
-            // The longest ones may be a case of their own for an engine, and hide what it does with the rest.
+            // Also test without the longest keys, which may send the whole list down a different code path.
             for (int few = 1; few < keys.size(); few++) {
                 assertCopied(view, keys.subList(0, few), few, model);
             }
@@ -294,7 +294,7 @@ abstract class ViewRules extends Rules {
         }
     }
 
-    /** An engine that shows no value has nothing to show here. */
+    /** Values passed to {@code ValueTarget.take} are correct. A backend need not use that method. */
     @Test
     void rule_314_a_value_that_is_shown_where_it_lies_is_there() throws Exception {
         StateMachineStorage storage = open();

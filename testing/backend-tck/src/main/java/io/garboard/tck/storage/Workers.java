@@ -11,12 +11,11 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Threads beside a rule's own. {@link #stop} becomes true when the rule is done or any of them failed, and closing waits
- * for all of them and passes the first failure on.
+ * Runs a rule's background threads. {@link #stopped} becomes true when the rule ends or any thread fails. Closing waits
+ * for the threads, and rethrows the first failure.
  */
 final class Workers implements AutoCloseable {
 
-    /** What one of the threads does. */
     interface Work {
         void run() throws Exception;
     }
@@ -53,7 +52,6 @@ final class Workers implements AutoCloseable {
         return stop.get();
     }
 
-    /** Tells the threads to end. */
     void stop() {
         stop.set(true);
     }
@@ -76,7 +74,7 @@ final class Workers implements AutoCloseable {
         }
     }
 
-    /** Waits for all threads to end by themselves. */
+    /** Waits for all threads to finish, without telling them to stop. */
     void awaitAll() {
         for (Future<?> future : started) {
             await(future);
