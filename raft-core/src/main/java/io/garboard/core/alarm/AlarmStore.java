@@ -14,9 +14,9 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Which member has raised which alarm. Changed by the apply loop alone, read by any thread.
+ * The replicated set of raised alarms. Only the apply loop changes it; any thread may read it.
  *
- * <p>A row's key is the encoded {@code etcdserverpb.AlarmMember}, its value is empty. Source: etcd's
+ * <p>A row's key is the encoded {@code etcdserverpb.AlarmMember}, and its value is empty. Source: etcd's
  * {@code server/etcdserver/api/v3alarm/alarms.go} and {@code server/storage/schema/alarm.go}.
  */
 public final class AlarmStore {
@@ -26,10 +26,10 @@ public final class AlarmStore {
     private static final Comparator<AlarmMember> ORDER = Comparator.comparingInt(AlarmMember::getAlarmValue)
             .thenComparing(AlarmMember::getMemberID, Long::compareUnsigned);
 
-    /** Immutable, in {@link #ORDER}, each alarm once. There are never more than a few. */
+    /** An immutable list, sorted by {@link #ORDER}, without duplicates. There are never more than a few alarms. */
     private volatile List<AlarmMember> raised = List.of();
 
-    /** Replaces everything by what {@code view} holds: before anything is applied, or on the apply loop. */
+    /** Replaces all alarms with those in {@code view}. Call before any entry is applied, or on the apply loop. */
     public void load(ReadView view) throws StorageException {
         List<AlarmMember> loaded = new ArrayList<>();
         try (RowCursor cursor = view.scan(Tables.ALARM, new byte[0], null)) {
@@ -44,9 +44,10 @@ public final class AlarmStore {
     }
 
     /**
-     * Executes a request from the log; confined to the apply loop.
+     * Executes an alarm request from the log. Call on the apply loop.
      *
-     * @return the alarms for the response: those asked for, the one now raised (also if it was before), or the one lifted
+     * @return the alarms for the response: the matching ones for GET, the raised one for ACTIVATE (even if it was
+     *     already raised), or the cleared one for DEACTIVATE
      */
     public List<AlarmMember> apply(AlarmRequest request, RowWriter rows) {
         AlarmMember alarm = AlarmMember.newBuilder()
@@ -84,7 +85,7 @@ public final class AlarmStore {
         return List.of(alarm);
     }
 
-    /** The alarms of one type, or with NONE all of them, by type and member. */
+    /** Returns the alarms of one type, or all alarms for NONE, sorted by type and member. */
     public List<AlarmMember> get(AlarmType type) {
         List<AlarmMember> all = raised;
         return type == AlarmType.NONE
@@ -92,7 +93,7 @@ public final class AlarmStore {
                 : all.stream().filter(alarm -> alarm.getAlarm() == type).toList();
     }
 
-    /** Whether any member has raised it. */
+    /** Returns whether any member has raised an alarm of this type. */
     public boolean isRaised(AlarmType type) {
         List<AlarmMember> all = raised;
         for (int i = 0; i < all.size(); i++) {

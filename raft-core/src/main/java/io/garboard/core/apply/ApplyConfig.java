@@ -6,10 +6,10 @@ import java.time.Duration;
  * How often the apply loop commits rows and deletes compacted ones, between batches.
  *
  * @param commitInterval the longest that pending rows wait for a backend commit ({@code --backend-batch-interval})
- * @param commitsEarly whether metadata and larger batches skip that interval; false if the flag sets it
- * @param compactionRows rows that one step of a compaction looks at ({@code --compaction-batch-limit})
- * @param compactionPause rest between two steps ({@code --compaction-sleep-interval})
- * @param checkpointRows how many new rows are worth a checkpoint of the key index
+ * @param commitsEarly whether metadata and larger batches are committed sooner; false if the flag sets the interval
+ * @param compactionRows the number of rows that one compaction step examines ({@code --compaction-batch-limit})
+ * @param compactionPause the pause between two compaction steps ({@code --compaction-sleep-interval})
+ * @param checkpointRows the number of new rows that triggers a checkpoint of the key index
  */
 public record ApplyConfig(
         Duration commitInterval,
@@ -18,7 +18,7 @@ public record ApplyConfig(
         Duration compactionPause,
         int checkpointRows) {
 
-    /** Compacts at etcd's pace, and checkpoints once startup would need about half a second for the new rows. */
+    /** Compacts at etcd's pace. Checkpoints the key index when new rows would add about 0.5 s to startup. */
     public static final ApplyConfig DEFAULT =
             new ApplyConfig(Duration.ofSeconds(5), true, 1000, Duration.ofMillis(10), 100_000);
 
@@ -33,9 +33,9 @@ public record ApplyConfig(
     }
 
     /**
-     * From one step of a compaction to the next. A step takes etcd half as long as it rests, with all requests waiting.
-     * Here others do most of it, in a fraction of that, on processors that those who serve want too: with the rest alone a
-     * compaction would be through sooner than etcd's, and puts would pay for it.
+     * Returns the interval between compaction steps: 1.5 times the configured pause, because a step in etcd takes about
+     * half as long as the pause. Steps here are much shorter and run mostly on other threads, but still compete with
+     * requests for CPU. With the pause alone, compaction would run faster than etcd's and slow down puts.
      */
     long compactionIntervalNanos() {
         return compactionPause.toNanos() * 3 / 2;

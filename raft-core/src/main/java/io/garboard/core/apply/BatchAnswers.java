@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The answers to the commands of a batch. What only an answer needs is read within a budget where a client waits for it,
- * and not at all elsewhere: on other members, and when the log is replayed.
+ * Collects the responses to a batch of commands. Data that only a response needs is read within a memory budget if a
+ * client waits on this member. It is not read at all on other members, or during WAL replay.
  *
  * <p>Confined to the apply loop.
  */
@@ -30,14 +30,14 @@ final class BatchAnswers {
     private long dropped;
     private long warnedNanos;
 
-    /** @param memory for what is read, until it is encoded */
+    /** @param memory the pool that a response's data is charged to until the response is encoded */
     BatchAnswers(AnswerBudget.Pool memory, LongSupplier nanoClock) {
         this.budget = AnswerBudget.ofApplyLoop(memory);
         this.nanoClock = nanoClock;
         this.warnedNanos = nanoClock.getAsLong() - WARNING_NANOS;
     }
 
-    /** What the next command may read. */
+    /** Returns the read budget for the next command's response. It allows no reads if {@code pending} is null. */
     AnswerBudget budget(@Nullable PendingCommand pending) {
         if (pending == null) {
             unanswered++;
@@ -46,18 +46,18 @@ final class BatchAnswers {
         return budget;
     }
 
-    /** The command that waits was executed, within {@link #budget}. */
+    /** Stores the result of a command that a client waits for, and resets the {@link #budget} for the next one. */
     void executed(PendingCommand pending, Result<? extends MessageLite> result) {
         dropped += budget.isExceeded() ? 1 : 0;
         pending.executed(result, budget.end());
     }
 
-    /** The command is answered with its batch. */
+    /** Queues the command, so that {@link #complete} sends its response with the rest of the batch. */
     void add(PendingCommand pending) {
         executed.add(pending);
     }
 
-    /** The batch is published: answers its commands. */
+    /** Sends the responses of all queued commands. Call after the batch is visible to readers. */
     void complete() {
         executed.forEach(PendingCommand::complete);
         executed.clear();
@@ -68,7 +68,7 @@ final class BatchAnswers {
         }
     }
 
-    /** What the log held at the start is applied. */
+    /** Logs a summary of the WAL replay. Call when the entries that the WAL held at startup are applied. */
     void replayed(long lastIndex) {
         if (unanswered > 0) {
             LOG.info(

@@ -38,10 +38,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes one command after the other on the parts of the state. Confined to the apply loop.
+ * Executes commands one at a time against the replicated stores. Confined to the apply loop.
  *
- * <p>A command's result depends on the state and the command alone, so every member comes to the same one; an error is as
- * much a result as a response.
+ * <p>A command's result, whether a response or an error, depends only on the state and the command, so every member
+ * computes the same result.
  */
 final class CommandExecutor {
 
@@ -55,7 +55,7 @@ final class CommandExecutor {
     private final EncryptionStore encryption;
     private final AuthStore auth;
     private final LineageStore lineage;
-    /** Of the log entry that the commands belong to. */
+    /** The index of the log entry whose commands are being executed. */
     private long index;
 
     private long entryNonce;
@@ -73,7 +73,7 @@ final class CommandExecutor {
         this.lineage = new LineageStore(parts.storage());
     }
 
-    /** The commands from now on are this entry's. */
+    /** Starts a log entry. The commands executed from now on belong to it. */
     void entry(long entryIndex, long nonce) {
         index = entryIndex;
         entryNonce = nonce;
@@ -83,9 +83,9 @@ final class CommandExecutor {
     /**
      * Executes a command.
      *
-     * @param term the entry's: a leader's own decisions hold in its term only
-     * @param budget of the answer: what only that needs is read as far as it goes, and decides nothing
-     * @throws StorageException if the engine failed: the member must stop, since the command may be half executed
+     * @param term the log entry's term; a command that a leader restricted to another term fails
+     * @param budget limits the reads that only the response needs; it never affects the state
+     * @throws StorageException if the backend failed: the member must stop, since the command may be half executed
      */
     Result<? extends MessageLite> execute(Command command, long term, AnswerBudget budget) throws StorageException {
         if (command.getOnlyInTerm() != 0 && command.getOnlyInTerm() != term) {
@@ -114,7 +114,7 @@ final class CommandExecutor {
             case CLUSTER_VERSION -> {
                 ClusterVersion agreed = command.getClusterVersion();
                 if (members.commandFormat() < CommandFormat.THIRD && agreed.getCommandFormat() >= CommandFormat.THIRD) {
-                    // This log holds no mark yet, so any lineage came with a restore, possibly by an older release.
+                    // This log has no backup marks yet, so a stored lineage was restored, possibly by an older release.
                     lineage.markRestored();
                 }
                 members.agree(agreed.getVersion(), agreed.getCommandFormat());
@@ -152,7 +152,8 @@ final class CommandExecutor {
     }
 
     /**
-     * What an alarm forbids: with CORRUPT everything that changes the key space or leases, with NOSPACE what grows them.
+     * Returns the error if an alarm forbids the command, or null. CORRUPT forbids changes to keys and leases; NOSPACE
+     * forbids their growth, as {@link QuotaStore#refuses} decides.
      */
     private @Nullable EtcdError refusal(Command command) {
         boolean corrupt = alarms.isRaised(AlarmType.CORRUPT);
@@ -180,7 +181,7 @@ final class CommandExecutor {
         };
     }
 
-    /** What users and roles forbid. */
+    /** Returns the error if the command's user lacks permission for it, or null. */
     private @Nullable EtcdError forbidden(Command command) {
         CallerRights rights = new CallerRights(auth.state(), caller(command), lessor);
         return switch (command.getBodyCase()) {
@@ -188,7 +189,7 @@ final class CommandExecutor {
             case DELETE_RANGE -> rights.deleteRange(command.getDeleteRange());
             case TXN -> rights.txn(command.getTxn());
             case LEASE_REVOKE -> rights.writeKeysOf(command.getLeaseRevoke().getID());
-            // The service has asked for administrators, or the change does so itself.
+            // The service has checked any permission for these before proposing. AUTH_CHANGE checks its own.
             case COMPACTION,
                     LEASE_GRANT,
                     LEASE_CHECKPOINT,

@@ -20,7 +20,7 @@ import java.util.function.LongSupplier;
  * <p>Confined to the apply loop.
  */
 final class EngineCommitTimer {
-    /** A concurrent WAL fsync waits for the pages of a commit, so a larger one would raise the write latency. */
+    /** Pending bytes that trigger an early commit. A larger commit would hold up concurrent WAL fsyncs for longer. */
     static final int EARLY_BYTES = 256 << 10;
 
     private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -31,7 +31,7 @@ final class EngineCommitTimer {
     private final long checkNanos;
     private final boolean commitsEarly;
 
-    /** No row of the live batch is older than this. */
+    /** No pending row of the current batch was written before this time. */
     private long pendingSinceNanos;
 
     private long nextCheckNanos;
@@ -51,7 +51,7 @@ final class EngineCommitTimer {
         }
     }
 
-    /** Commits if that is due and the backend has finished the last commit. Returns the nanoseconds until the next check. */
+    /** Starts a commit if one is due and the backend is idle. Returns the nanoseconds until the next check. */
     long commitIfDue() throws StorageException {
         long nowNanos = nanoClock.getAsLong();
         if (!storage.isDirty()) {

@@ -3,7 +3,7 @@ package io.garboard.core.apply;
 import io.garboard.etcd.rpc.ResponseHeader;
 import java.util.function.LongFunction;
 
-/** Makes the headers of this member's responses, each for a revision. Any thread. */
+/** Builds this member's response headers for a given revision. Thread-safe. */
 public final class Headers implements LongFunction<ResponseHeader> {
 
     private final ResponseHeader prototype;
@@ -16,7 +16,7 @@ public final class Headers implements LongFunction<ResponseHeader> {
                 .build();
     }
 
-    /** The Raft term changed. */
+    /** Sets the Raft term that later headers carry. */
     public void term(long newTerm) {
         term = newTerm;
     }
@@ -25,7 +25,6 @@ public final class Headers implements LongFunction<ResponseHeader> {
         return prototype.toBuilder().setRevision(revision).setRaftTerm(term).build();
     }
 
-    /** The same, for what needs headers and nothing else. */
     @Override
     public ResponseHeader apply(long revision) {
         return header(revision);

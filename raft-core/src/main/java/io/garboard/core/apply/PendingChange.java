@@ -11,10 +11,7 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A change of membership of this member on its way through the log, with the callback that waits for the members it leads
- * to.
- */
+/** A membership change that this member has proposed, with the callback that receives the resulting member list. */
 public final class PendingChange implements Proposal {
 
     private final RequestContext context;
@@ -45,13 +42,13 @@ public final class PendingChange implements Proposal {
         change.writeTo(output);
     }
 
-    /** Confined to the apply loop. */
+    /** Stores the change's error, if any, and the resulting members. Call on the apply loop. */
     void applied(@Nullable EtcdError outcome, List<ClusterMember> membersNow) {
         refusal = outcome;
         members = membersNow;
     }
 
-    /** Hands the outcome over, after it is published. Called once, after {@link #applied}. */
+    /** Passes the outcome to the callback. Called once, after {@link #applied} and after the batch is published. */
     void complete() {
         if (refusal == null) {
             callback.succeed(members);

@@ -12,10 +12,10 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command of this member on its way through the log, with the callback that waits for its response.
+ * A command that this member has proposed, with the callback that waits for its response.
  *
- * <p>The result is set when the command is executed but handed over only once the whole batch is published, so that no
- * client is answered before readers can see what was written.
+ * <p>The result is set when the command is executed, but delivered only after the whole batch is published, so that no
+ * client gets a response before readers can see its write.
  */
 public final class PendingCommand implements Proposal {
 
@@ -34,11 +34,7 @@ public final class PendingCommand implements Proposal {
         this.callback = callback;
     }
 
-    /**
-     * Binds a command to its caller.
-     *
-     * @param callback for the type of response that {@link CommandExecutor} gives to this kind of command
-     */
+    /** Binds a command to a callback, which must accept the response type that {@link CommandExecutor} gives it. */
     @SuppressWarnings("unchecked") // the kind of the command decides the type of its response
     public static <T extends MessageLite> PendingCommand of(
             RequestContext context, Command command, boolean urgent, ResponseCallback<T> callback) {
@@ -80,16 +76,16 @@ public final class PendingCommand implements Proposal {
     }
 
     /**
-     * Confined to the apply loop.
+     * Stores the command's result. Call on the apply loop.
      *
-     * @param responseGone to be run when the response is encoded and no longer needed
+     * @param responseGone releases the response's memory; run once the response is encoded
      */
     void executed(Result<? extends MessageLite> executed, @Nullable Runnable responseGone) {
         result = executed;
         whenGone = responseGone;
     }
 
-    /** Hands the result over, after it is published. Called once, after {@link #executed}. */
+    /** Passes the result to the callback. Called once, after {@link #executed} and after the batch is published. */
     void complete() {
         if (result == null) {
             throw new IllegalStateException("a command was completed before it was executed");

@@ -44,26 +44,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The state that the log replicates: executes committed commands in their order, publishes what they changed, and answers
- * those who wait.
+ * The replicated state machine: executes committed commands in order, publishes their changes, and responds to the
+ * waiting callers.
  *
- * <p>Confined to the apply loop. Each batch goes through three steps: execute everything; publish the new revision and its
- * events; complete the commands. So a client that gets an answer finds what it stands for, and a watcher's events are on
- * their way before their writer goes on.
+ * <p>Confined to the apply loop. Each batch goes through three steps: execute all commands; publish the new revision
+ * and its events; complete the commands. So by the time a client gets a response, its write is readable and the watch
+ * events have been handed to the watch hub.
  */
 public final class ReplicatedState implements StateMachine {
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicatedState.class);
 
-    /** More than protobuf's 100, which a client's request may have: in the log there are others around it. */
+    /** Above protobuf's limit of 100 levels: a request may use all of them, and the log wraps it in more. */
     private static final int NESTED_MESSAGES_MAX = 200;
 
-    /** When to see whether the engine has taken something meanwhile. */
+    /** How often to recheck a full write buffer while waiting for the backend to commit. */
     private static final long NO_ROOM_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     private static final long CHECKPOINT_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
-    /** What the state consists of, each part loaded already. */
+    /** The stores that make up the replicated state. Each must already be loaded. */
     public record Parts(
             BufferedStorage storage,
             MvccStore store,
@@ -91,8 +91,8 @@ public final class ReplicatedState implements StateMachine {
     private final ArrayList<PendingChange> changed = new ArrayList<>();
 
     /**
-     * @param answerMemory for the answers to commands
-     * @param snapshots null for a member that never takes one
+     * @param answerMemory the memory pool for the responses to commands
+     * @param snapshots null if this member never installs a snapshot from a peer
      * @param membershipChanged called on the apply loop after a batch that changed the members or their attributes
      */
     public ReplicatedState(
@@ -155,7 +155,7 @@ public final class ReplicatedState implements StateMachine {
         if (snapshots == null) {
             return false;
         }
-        // A file that was copied while it was written can mix pages of several commits.
+        // Verify all tables: a file that was copied while it was written can mix pages of several commits.
         try (EngineView view = storage.openEngineView()) {
             if (!view.hasDigests()) {
                 return false;
@@ -197,7 +197,7 @@ public final class ReplicatedState implements StateMachine {
         return storage.isRefused();
     }
 
-    /** Applies entries until they have written as much as may wait for the engine; returns how many. */
+    /** Applies entries until the buffer of pending rows is full. Returns how many were applied, at least one. */
     private int applyBatch(List<CommittedEntry> entries) throws StorageException {
         durations.start();
         List<ClusterMember> membersBefore = members.members();
@@ -324,7 +324,7 @@ public final class ReplicatedState implements StateMachine {
             PreparedSnapshot snapshot = snapshots.take(index, term);
             long before = store.appliedRevision();
             storage.replaceEngine(snapshots.replacement(snapshot), view -> {
-                // Before a reader meets a row that was encrypted by it.
+                // Load the keyring first, so that no reader sees a row before the key that encrypted it.
                 parts.encryption().load(view);
                 store.replace(snapshot.keySpace());
                 parts.lessor().replace(snapshot.leases());
@@ -350,15 +350,15 @@ public final class ReplicatedState implements StateMachine {
         }
     }
 
-    /** The node has stopped: calls that still wait for a compaction's rows fail. */
+    /** Fails the calls that still wait for a physical compaction. Call after the node has stopped. */
     public void abandon() {
         compactions.abandon();
     }
 
     /**
-     * Times commands, and notices batches that took too long to apply, since everything else waits for them meanwhile.
+     * Times commands, and counts and logs slow batches, which delay every later entry.
      *
-     * <p>{@link #start} and {@link #end} are confined to the apply loop; {@link #slow} is for any thread.
+     * <p>{@link #start} and {@link #end} are confined to the apply loop; {@link #slow} is thread-safe.
      */
     public static final class ApplyDurations {
 
@@ -368,11 +368,7 @@ public final class ReplicatedState implements StateMachine {
         private final LongAdder slow = new LongAdder();
         private long startNanos;
 
-        /**
-         * Measures with the given clock.
-         *
-         * @param warnNanos from which duration on a batch is slow (etcd's {@code --warning-apply-duration})
-         */
+        /** Creates a timer that counts batches over {@code warnNanos} as slow ({@code --warning-apply-duration}). */
         public ApplyDurations(LongSupplier nanoClock, long warnNanos, OperationObserver observer) {
             this.observer = observer;
             this.nanoClock = nanoClock;
@@ -390,7 +386,7 @@ public final class ReplicatedState implements StateMachine {
             }
         }
 
-        /** The batch is applied and answered. */
+        /** Stops timing a batch, and counts and logs it if it was slow. Call after its commands are completed. */
         void end(int entries, long lastIndex) {
             long tookNanos = nanoClock.getAsLong() - startNanos;
             if (tookNanos > warnNanos) {

@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * Compactions whose rows are not all deleted yet. Deletes them in steps at intervals, also while batches keep the apply
- * loop busy: each step gives the engine rows to delete, and what comes behind them waits. A caller who wants to know that
- * the rows are gone waits until the last is deleted, and the deletions committed.
+ * Deletes the rows of scheduled compactions. The steps are paced, even while the apply loop is busy, because each gives
+ * the backend deletions that later writes must wait behind. The caller of a physical compaction gets its response when
+ * the last row is deleted and the deletions are committed.
  *
  * <p>Confined to the apply loop.
  */
@@ -48,12 +48,12 @@ final class ScheduledCompactions {
         this.nextStepNanos = nanoClock.getAsLong();
     }
 
-    /** The command's caller waits until the rows before {@code revision} are gone. */
+    /** Defers the command's response until the compaction at {@code revision} has deleted its rows. */
     void await(long revision, PendingCommand command) {
         waiters.add(new Waiter(revision, command));
     }
 
-    /** Takes a step if one is due; returns when to look again, {@link Long#MAX_VALUE} if nothing is known to be there. */
+    /** Runs a step if one is due. Returns the nanoseconds until the next check, or {@link Long#MAX_VALUE} if idle. */
     long stepIfDue() throws StorageException {
         long untilStepNanos = deleteIfDue();
         if (!waiters.isEmpty()) {
@@ -68,7 +68,7 @@ final class ScheduledCompactions {
             return untilStepNanos;
         }
         if (!store.isCompacting()) {
-            // A snapshot may have ended it.
+            // Installing a snapshot may have ended the compaction that was being timed.
             started = false;
             return Long.MAX_VALUE;
         }
@@ -77,11 +77,11 @@ final class ScheduledCompactions {
         }
         boolean more = timedStep();
         if (more) {
-            // The WAL's fsyncs queue behind a commit, and a commit interval's deletions can dirty 50 MiB.
+            // Commit now: a whole interval's deletions can dirty 50 MiB, and WAL fsyncs would queue behind them.
             storage.rotateIfIdle();
         }
         nextStepNanos = nanoClock.getAsLong() + intervalNanos;
-        // Rows that are still being looked for in the background may be there after an interval, if there is one.
+        // The background scan may still find rows, so poll again, unless a zero interval would make that spin.
         return more || (intervalNanos > 0 && store.isCompacting()) ? intervalNanos : Long.MAX_VALUE;
     }
 
@@ -102,7 +102,7 @@ final class ScheduledCompactions {
         return more;
     }
 
-    /** Those whose rows are gone; the answers come once that is committed. */
+    /** Completes the callers whose compactions have finished, once the backend has committed the deletions. */
     private void answerWaiters(long finishedRevision) throws StorageException {
         List<Waiter> done = waiters.stream()
                 .filter(waiter -> waiter.revision() <= finishedRevision)
@@ -122,7 +122,7 @@ final class ScheduledCompactions {
         });
     }
 
-    /** The member stops: calls that still wait fail. */
+    /** Fails the calls that still wait. Call when the member stops. */
     void abandon() {
         waiters.forEach(waiter -> waiter.command().fail(EtcdError.STOPPED));
         waiters.clear();

@@ -21,8 +21,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What each command makes of the users and roles: pure functions from one state to the next, or to the reason why there is
- * none. A command that changes nothing yields the state it was given.
+ * Applies changes to users and roles, as pure functions that return the next state or an error. A change without effect
+ * returns the state it was given.
  *
  * <p>Source: etcd's {@code server/auth/store.go}.
  */
@@ -77,7 +77,6 @@ final class AuthChanges {
                 state.isEnabled() ? new AuthState(false, state.revision() + 1, state.users(), state.roles()) : state);
     }
 
-    // ---- users ----
 
     private Result<AuthState> add(AuthUserAddRequest request) {
         String name = request.getName();
@@ -170,7 +169,6 @@ final class AuthChanges {
         return Result.of(new AuthState(state.isEnabled(), state.revision() + 1, users, state.roles()));
     }
 
-    // ---- roles ----
 
     private Result<AuthState> addRole(String name) {
         if (name.isEmpty()) {
@@ -181,7 +179,7 @@ final class AuthChanges {
                 : with(Role.newBuilder().setName(ByteString.copyFromUtf8(name)).build());
     }
 
-    /** Takes it from all who have it, too. */
+    /** Deletes the role, and revokes it from every user. */
     private Result<AuthState> deleteRole(String name) {
         if (state.isEnabled() && name.equals(AuthState.ROOT)) {
             return Result.failed(EtcdError.INVALID_AUTH_MANAGEMENT);
@@ -195,7 +193,7 @@ final class AuthChanges {
         return Result.of(new AuthState(state.isEnabled(), state.revision() + 1, users, roles));
     }
 
-    /** A permission for the same range is replaced. */
+    /** Grants a permission to a role, replacing any permission for the same range. */
     private Result<AuthState> grant(AuthRoleGrantPermissionRequest request) {
         if (!request.hasPerm()) {
             return Result.failed(EtcdError.PERMISSION_NOT_GIVEN);

@@ -4,11 +4,11 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How users show who they are.
+ * How clients authenticate.
  *
- * @param signedTokens null for {@link SimpleTokens}
- * @param tokenTtl for how long a simple token is good that is not used
- * @param certificates whether the common name of a client's certificate is a user's name ({@code --client-cert-auth})
+ * @param signedTokens null to use {@link SimpleTokens}
+ * @param tokenTtl how long a simple token stays valid after its last use
+ * @param certificates whether a client certificate's common name is a user name ({@code --client-cert-auth})
  */
 public record AuthConfig(
         PasswordHasher passwords, @Nullable SignedTokens signedTokens, Duration tokenTtl, boolean certificates) {}

@@ -1,13 +1,12 @@
 package io.garboard.core.auth;
 
 /**
- * Who makes a request.
+ * The identity of a request's caller.
  *
- * @param user empty for nobody
- * @param revision of users and roles by which the user was known; 0 for nobody
+ * @param user the user name; empty for an anonymous caller
+ * @param revision the auth revision at which the user was authenticated; 0 for an anonymous caller
  */
 public record AuthInfo(String user, long revision) {
 
-    /** A caller who has not said who it is. */
     public static final AuthInfo NOBODY = new AuthInfo("", 0);
 }

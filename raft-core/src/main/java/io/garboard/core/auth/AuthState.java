@@ -17,28 +17,28 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All users and roles as of one revision of theirs, and what they permit. Immutable.
+ * All users and roles at one auth revision, with the permission checks based on them. Immutable.
  *
  * <p>Source: etcd's {@code server/auth/store.go}.
  */
 public final class AuthState {
 
-    /** Both the user that there must be and the role that may do everything. */
+    /** The name of the user that must exist while auth is enabled, and of the role that permits everything. */
     public static final String ROOT = "root";
 
-    /** What etcd's store begins with. */
+    /** The state of a new cluster. As in etcd, the auth revision starts at 1. */
     static final AuthState INITIAL = new AuthState(false, 1, Map.of(), Map.of());
 
     private static final byte[] NO_KEY = {};
 
-    /** What the roles of one user permit together. */
+    /** The combined permissions of one user's roles. */
     private record Rights(boolean isRoot, PermittedKeys readable, PermittedKeys writable) {}
 
     private final boolean enabled;
     private final long revision;
     private final Map<String, User> users;
     private final Map<String, Role> roles;
-    /** Made when a user first asks for something. */
+    /** A cache by user name, filled at each user's first permission check. */
     private final Map<String, Rights> rights = new ConcurrentHashMap<>();
 
     AuthState(boolean enabled, long revision, Map<String, User> users, Map<String, Role> roles) {
@@ -48,22 +48,21 @@ public final class AuthState {
         this.roles = Collections.unmodifiableMap(new TreeMap<>(roles));
     }
 
-    /** Whether clients have to say who they are. */
     public boolean isEnabled() {
         return enabled;
     }
 
-    /** Grows with each change of users and roles, and when authentication is switched off. */
+    /** Returns the auth revision, which grows with each change of users or roles, and when auth is disabled. */
     public long revision() {
         return revision;
     }
 
-    /** By name, ascending. */
+    /** Returns the users, sorted by name. */
     public Map<String, User> users() {
         return users;
     }
 
-    /** By name, ascending. */
+    /** Returns the roles, sorted by name. */
     public Map<String, Role> roles() {
         return roles;
     }
@@ -72,25 +71,25 @@ public final class AuthState {
         return user.getRolesList().contains(ROOT);
     }
 
-    /** Why a caller may not read a range; null if it may. */
+    /** Returns the error if the caller may not read the range, or null. */
     @Nullable
     EtcdError refusesRead(AuthInfo caller, KeyRange range) {
         return refuses(caller, false, permitted -> permitted.cover(range));
     }
 
-    /** Why a caller may not write a range, or delete it; null if it may. */
+    /** Returns the error if the caller may not write or delete the range, or null. */
     @Nullable
     EtcdError refusesWrite(AuthInfo caller, KeyRange range) {
         return refuses(caller, true, permitted -> permitted.cover(range));
     }
 
-    /** Why a caller may not read all of some keys; null if it may, or there are none. */
+    /** Returns null if the caller may read all the keys or there are none, and otherwise the error. */
     @Nullable
     EtcdError refusesRead(AuthInfo caller, SortedKeys keys) {
         return keys.from(NO_KEY) == null ? null : refuses(caller, false, permitted -> permitted.cover(keys));
     }
 
-    /** Why a caller may not write all of some keys; null if it may, or there are none. */
+    /** Returns null if the caller may write all the keys or there are none, and otherwise the error. */
     @Nullable
     EtcdError refusesWrite(AuthInfo caller, SortedKeys keys) {
         return keys.from(NO_KEY) == null ? null : refuses(caller, true, permitted -> permitted.cover(keys));
@@ -114,7 +113,7 @@ public final class AuthState {
         return own.isRoot || covers.test(permitted) ? null : EtcdError.PERMISSION_DENIED;
     }
 
-    /** Why a caller may not do what only root may; null if it may. */
+    /** Returns the error if auth is enabled and the caller lacks the root role, or null. */
     @Nullable
     EtcdError refusesAdministration(AuthInfo caller) {
         if (!enabled) {

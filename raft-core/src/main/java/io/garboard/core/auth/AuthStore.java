@@ -24,11 +24,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The replicated users and roles, and the tokens that were given out. Changed by the apply loop alone, read by any thread.
+ * The replicated users and roles, and the issued tokens. Only the apply loop changes them; any thread may read them.
  *
- * <p>Rows are etcd's: table {@code auth} has {@code authEnabled} (one byte) and {@code authRevision} (8 bytes, big-endian),
- * {@code authUsers} and {@code authRoles} have {@code authpb.User} and {@code authpb.Role} under their names. Source: etcd's
- * {@code server/storage/schema/auth.go}.
+ * <p>Rows have etcd's format: table {@code auth} has {@code authEnabled} (one byte) and {@code authRevision} (8 bytes,
+ * big-endian); {@code authUsers} and {@code authRoles} map names to {@code authpb.User} and {@code authpb.Role}.
+ * Source: etcd's {@code server/storage/schema/auth.go}.
  */
 public final class AuthStore {
 
@@ -44,8 +44,8 @@ public final class AuthStore {
     }
 
     /**
-     * Replaces everything by what {@code view} holds: before anything is applied, or on the apply loop. Tokens are void then,
-     * since those whose user was changed are not known.
+     * Replaces all users and roles with those in {@code view}. Invalidates all simple tokens, since it is unknown which
+     * users changed. Call before any entry is applied, or on the apply loop.
      */
     public void load(ReadView view) throws StorageException {
         byte[] enabled = view.get(Tables.AUTH, ENABLED_KEY);
@@ -73,15 +73,15 @@ public final class AuthStore {
         return loaded;
     }
 
-    /** The users and roles as applied here. */
+    /** Returns the users and roles that this member has applied. */
     public AuthState state() {
         return state;
     }
 
     /**
-     * Executes a change of users or roles; confined to the apply loop.
+     * Executes a change of users or roles. Call on the apply loop.
      *
-     * @return why it was not; null if all is well, also if there was nothing to change
+     * @return the error if the change was refused; null if it succeeded or had no effect
      */
     public @Nullable EtcdError apply(AuthChange change, AuthInfo caller, RowWriter rows) {
         AuthState before = state;
@@ -100,7 +100,7 @@ public final class AuthStore {
         return changed.error();
     }
 
-    /** What changes only what a user may do leaves them. */
+    /** Invalidates the simple tokens that the change affects. Changes of roles and permissions affect none. */
     private void invalidateTokens(AuthChange change) {
         if (change.hasDisable()) {
             tokens.clear();
@@ -112,10 +112,10 @@ public final class AuthStore {
     }
 
     /**
-     * A user has been given a token; confined to the apply loop.
+     * Registers a simple token that was issued to a user. Call on the apply loop.
      *
-     * @param index of the log entry, which is the token's number
-     * @return AUTH_FAILED if there is no such user any more
+     * @param index the index of the log entry, which is also the token's numeric suffix
+     * @return null on success; AUTH_FAILED if the user no longer exists; AUTH_NOT_ENABLED if auth is disabled
      */
     public @Nullable EtcdError apply(AuthToken token, long index) {
         if (!state.isEnabled()) {

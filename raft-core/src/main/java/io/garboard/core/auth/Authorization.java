@@ -10,21 +10,21 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who makes a request, and whether it may, by the users and roles as they are applied here. Any thread.
+ * Identifies a request's caller and checks its permissions, by the users and roles that this member has applied.
+ * Thread-safe.
  *
- * <p>What goes through the log is decided when it is applied, by the {@link AuthInfo} that the command carries: so no member
- * can come to another result, and a right that was taken away before a write in the order of the log does not count any more.
- * Everything else is decided here.
+ * <p>Writes are instead checked when they are applied, against the {@link AuthInfo} in the command. So all members
+ * reach the same result, and a revoked permission no longer counts for any write that is later in the log.
  */
 public final class Authorization implements WatchPermissions {
 
-    /** Why a caller may not do something; null if it may. */
+    /** A permission check. Returns the error if the caller is denied, or null. */
     @FunctionalInterface
     public interface Check extends Function<CallerRights, @Nullable EtcdError> {}
 
     private static final Result<AuthInfo> NOBODY = Result.of(AuthInfo.NOBODY);
 
-    /** The member itself: there is a root whenever authentication is on. */
+    /** The identity of the member's internal requests. The root user always exists while auth is enabled. */
     private static final Result<AuthInfo> MEMBER = Result.of(new AuthInfo(AuthState.ROOT, Long.MAX_VALUE));
 
     private final AuthConfig config;
@@ -39,21 +39,21 @@ public final class Authorization implements WatchPermissions {
         this.leases = leases;
     }
 
-    /** Whether the name in a client's certificate is a user's now. */
+    /** Returns whether a client certificate's common name currently authenticates a user. */
     public boolean takesCertificates() {
         return config.certificates() && store.state().isEnabled();
     }
 
-    /** The users and roles as applied here. */
+    /** Returns the users and roles that this member has applied. */
     @Override
     public AuthState state() {
         return store.state();
     }
 
     /**
-     * Tells who makes a request: by its token, or by the certificate of its connection.
+     * Identifies a request's caller by its token, or else by the client certificate of its connection.
      *
-     * @return INVALID_AUTH_TOKEN, or {@link AuthInfo#NOBODY} if it does not say or nobody has to
+     * @return the caller; {@link AuthInfo#NOBODY} without credentials or if auth is disabled; or INVALID_AUTH_TOKEN
      */
     public Result<AuthInfo> caller(RequestContext context) {
         return caller(context, store.state());
@@ -83,11 +83,7 @@ public final class Authorization implements WatchPermissions {
         return user == null ? null : new AuthInfo(user, state.revision());
     }
 
-    /**
-     * Whether a token may come from an entry of the log that is not applied here yet.
-     *
-     * @param appliedIndex the last one that is
-     */
+    /** Returns whether the request's simple token names a log entry that this member has not applied yet. */
     public boolean isAhead(RequestContext context, long appliedIndex) {
         if (config.signedTokens() != null || !store.state().isEnabled()) {
             return false;
@@ -96,17 +92,17 @@ public final class Authorization implements WatchPermissions {
         return token != null && SimpleTokens.indexOf(token) > appliedIndex;
     }
 
-    /** For what everybody may who has said who it is. */
+    /** Returns the error if auth is enabled and the caller is not authenticated, or null. */
     public @Nullable EtcdError refusesStranger(RequestContext context) {
         return refuses(context, CallerRights::anybody);
     }
 
-    /** For what only root may. */
+    /** Returns the error if auth is enabled and the caller lacks the root role, or null. */
     public @Nullable EtcdError refusesAdministration(RequestContext context) {
         return refuses(context, CallerRights::administration);
     }
 
-    /** Why a request may not be carried out; null if it may. */
+    /** Returns the error if auth is enabled and the caller has an invalid token or fails the check, or null. */
     public @Nullable EtcdError refuses(RequestContext context, Check check) {
         return refuses(context, check, store.state());
     }
@@ -136,15 +132,15 @@ public final class Authorization implements WatchPermissions {
         return store.state().refusesRead(caller, range) == null;
     }
 
-    /** Something that reads, on the thread that calls it. */
+    /** A read operation that runs on the calling thread. */
     @FunctionalInterface
     public interface Read<T, E extends Exception> {
         Result<T> execute() throws E;
     }
 
     /**
-     * Reads, if the caller may. What it may is looked at again afterwards, since the answer can be of a later state than the
-     * first look was.
+     * Runs a read if the caller passes the check. Repeats the check if users or roles changed meanwhile, since the
+     * response may contain data written after that change.
      */
     public <T, E extends Exception> Result<T> read(RequestContext context, Check check, Read<T, E> read) throws E {
         AuthState before = store.state();

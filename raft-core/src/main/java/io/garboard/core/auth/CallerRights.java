@@ -15,16 +15,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one caller may do as of one state of users and roles. The methods say why not, or null. Of a transaction both
- * branches must be permitted, nested ones included, since the outcome tells which one was taken.
+ * The permission checks for one caller against one {@link AuthState}. Each check returns the error, or null if the
+ * request is permitted. Both branches of a transaction must be permitted, including nested ones, since the outcome
+ * reveals which branch was taken.
  *
  * <p>Source: etcd's {@code server/etcdserver/apply/apply_auth.go} and {@code server/etcdserver/txn/txn.go}.
  *
- * @param leases to look up whose keys a lease has
+ * @param leases used to look up the keys attached to a lease
  */
 public record CallerRights(AuthState state, AuthInfo caller, Lessor leases) {
 
-    /** Whether the caller has this role. */
     public boolean hasRole(String role) {
         User user = state.users().get(caller.user());
         return user != null && user.getRolesList().contains(role);
@@ -34,7 +34,7 @@ public record CallerRights(AuthState state, AuthInfo caller, Lessor leases) {
         return read(request.getKey(), request.getRangeEnd());
     }
 
-    /** Whoever attaches a key to a lease may have its other keys deleted: that takes the right to write them. */
+    /** Checks a put. Using a lease needs write permission on all its keys, since they are deleted together. */
     public @Nullable EtcdError put(PutRequest request) {
         EtcdError error = state.refusesWrite(caller, KeyRange.of(request.getKey(), ByteString.EMPTY));
         if (error == null && request.getLease() != 0) {
@@ -80,27 +80,27 @@ public record CallerRights(AuthState state, AuthInfo caller, Lessor leases) {
         return state.refusesRead(caller, KeyRange.of(key, rangeEnd));
     }
 
-    /** For what only root may. */
+    /** Checks that the caller has the root role. */
     public @Nullable EtcdError administration() {
         return state.refusesAdministration(caller);
     }
 
-    /** For what everybody may who has said who it is. */
+    /** Checks only that the caller is authenticated. */
     public @Nullable EtcdError anybody() {
         return caller.revision() == 0 ? EtcdError.USER_EMPTY : null;
     }
 
-    /** To renew a lease, or to end it, or to attach a key to it. */
+    /** Checks write permission on all keys of a lease, as needed to renew or revoke it, or attach a key to it. */
     public @Nullable EtcdError writeKeysOf(long leaseId) {
         return state.refusesWrite(caller, key -> leases.keyFrom(leaseId, key));
     }
 
-    /** To see the keys of a lease. */
+    /** Checks read permission on all keys of a lease. */
     public @Nullable EtcdError readKeysOf(long leaseId) {
         return state.refusesRead(caller, key -> leases.keyFrom(leaseId, key));
     }
 
-    /** To see these keys. */
+    /** Checks read permission on each of the keys. */
     public @Nullable EtcdError read(List<ByteString> keys) {
         for (ByteString key : keys) {
             EtcdError error = read(key, ByteString.EMPTY);

@@ -8,13 +8,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys that some permissions cover together. Immutable.
+ * The union of the key ranges of a set of permissions. Immutable.
  *
  * <p>Source: etcd's {@code server/auth/range_perm_cache.go}.
  */
 final class PermittedKeys {
 
-    /** From a key on and before another; null has no end. */
+    /** The half-open key range {@code [from, to)}. A null {@code to} means unbounded. */
     private static final class Interval {
         final byte[] from;
         final byte @Nullable [] to;
@@ -25,10 +25,10 @@ final class PermittedKeys {
         }
     }
 
-    /** Ascending; between two of them lies at least one key. */
+    /** Sorted in ascending order. Overlapping and adjacent intervals are merged. */
     private final List<Interval> intervals = new ArrayList<>();
 
-    /** Covers what each of the permissions covers, whatever their type. */
+    /** Merges the key ranges of the permissions, ignoring whether they are for reading or writing. */
     PermittedKeys(List<Permission> permissions) {
         permissions.stream()
                 .map(permission -> KeyRange.of(permission.getKey(), permission.getRangeEnd()))
@@ -46,15 +46,14 @@ final class PermittedKeys {
         }
     }
 
-    /** Some keys in their order. */
     @FunctionalInterface
     interface SortedKeys {
 
-        /** The first of them that is not before {@code key}; null if there is none. */
+        /** Returns the first key at or after {@code key}, or null if there is none. */
         byte @Nullable [] from(byte[] key);
     }
 
-    /** Whether all these keys are covered. Looks for some between the intervals, so their number does not matter. */
+    /** Returns whether all the keys are covered. Takes one lookup per interval, however many keys there are. */
     boolean cover(SortedKeys keys) {
         byte[] covered = {};
         for (Interval interval : intervals) {
@@ -73,7 +72,7 @@ final class PermittedKeys {
         return keys.from(covered) == null;
     }
 
-    /** Whether all keys of a range are covered, be there such keys or not. Its first key has to be, also if it ends before. */
+    /** Returns whether every possible key in the range is covered. For an empty range, checks its start key. */
     boolean cover(KeyRange range) {
         int low = 0;
         int high = intervals.size();

@@ -3,20 +3,17 @@ package io.garboard.core.auth;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tokens that say by themselves whose they are, and which users and roles they were made for: each change of these makes
- * them void for reading and writing keys. As in etcd, administration goes by the name alone. Thread-safe; no method blocks.
+ * Self-contained tokens (JWT) that carry a user name and an auth revision. Any change of users or roles invalidates
+ * them for reading and writing keys. As in etcd, administrative requests check only the user name. Thread-safe; no
+ * method blocks.
  */
 public interface SignedTokens {
 
-    /**
-     * Makes a token.
-     *
-     * @return null if this member can only verify them
-     */
+    /** Returns a new token for the user, or null if this member can only verify tokens. */
     @Nullable
     String sign(AuthInfo user);
 
-    /** Whose token it is; null if the signature is not right, or its time is over. */
+    /** Returns the token's user, or null if the signature is invalid or the token has expired. */
     @Nullable
     AuthInfo verify(String token);
 }

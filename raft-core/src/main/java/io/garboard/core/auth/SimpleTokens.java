@@ -11,8 +11,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tokens that say nothing by themselves: 16 random letters, a dot, and the index of the log entry that made them known to
- * every member. The log has their hashes alone. Each member forgets one that nobody has shown it for some minutes. Thread-safe.
+ * Opaque tokens: 16 random letters, a dot, and the index of the log entry that registered the token on every member.
+ * The log holds only their hashes. Each member expires a token that has not been used on that member within the TTL.
+ * Thread-safe.
  *
  * <p>Source: etcd's {@code server/auth/simple_token.go}.
  */
@@ -25,7 +26,7 @@ public final class SimpleTokens {
         final String user;
         final long index;
         volatile long usedNanos;
-        /** Set before it is taken out of the map, for whoever has found it there. */
+        /** Set before the session is removed from the maps, so that a thread that already found it rejects it. */
         volatile boolean ended;
 
         Session(String user, long index, long usedNanos) {
@@ -38,16 +39,16 @@ public final class SimpleTokens {
     private final long ttlNanos;
     private final LongSupplier nanoClock;
     private final Map<ByteString, Session> sessions = new ConcurrentHashMap<>();
-    /** By tokens that clients have shown lately: hashing each time would cost a twentieth of a write. */
+    /** Caches sessions by recently used token. Hashing the token on every request would add 5% to a write's cost. */
     private final Map<String, Session> shown = new ConcurrentHashMap<>();
 
-    /** @param ttlNanos for how long a token is good that is not used */
+    /** @param ttlNanos how long a token stays valid after its last use */
     public SimpleTokens(long ttlNanos, LongSupplier nanoClock) {
         this.ttlNanos = ttlNanos;
         this.nanoClock = nanoClock;
     }
 
-    /** What the log holds of a token: the hash of its letters. */
+    /** Returns the SHA-256 of a token's random letters, which the log stores instead of the token. */
     public static ByteString hash(String letters) {
         try {
             return ByteString.copyFrom(
@@ -57,12 +58,12 @@ public final class SimpleTokens {
         }
     }
 
-    /** The token for a client. */
+    /** Formats the token that is sent to the client. */
     public static String token(String letters, long index) {
         return letters + DOT + index;
     }
 
-    /** The index of the entry that a token comes from; -1 if it is none of ours. */
+    /** Returns the log index in a token, or -1 if the token is malformed. */
     static long indexOf(String token) {
         int dot = token.indexOf(DOT);
         int digits = token.length() - dot - 1;
@@ -85,7 +86,7 @@ public final class SimpleTokens {
         sessions.put(hash, new Session(user.intern(), index, nanoClock.getAsLong()));
     }
 
-    /** Whose token it is; null if it is none, or not any more. */
+    /** Returns the token's user and renews its TTL, or returns null if the token is unknown, revoked or expired. */
     @Nullable
     String userOf(String token) {
         Session session = shown.get(token);
@@ -113,7 +114,7 @@ public final class SimpleTokens {
         return session;
     }
 
-    /** To be called now and then: gives back the room of those that have expired. */
+    /** Removes expired sessions to free their memory. Call periodically. */
     public void expire() {
         long now = nanoClock.getAsLong();
         end(session -> now - session.usedNanos > ttlNanos);

@@ -1,5 +1,5 @@
 /**
- * Authentication and authorization: the replicated users and roles, who makes a request, and what that caller may do.
+ * Authentication and authorization: the replicated users and roles, caller identification, and permission checks.
  *
  * <p>Starting points: {@link io.garboard.core.auth.AuthStore} and {@link io.garboard.core.auth.Authorization}.
  */

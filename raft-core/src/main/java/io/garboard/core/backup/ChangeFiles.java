@@ -8,10 +8,13 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.regex.Pattern;
 
-/** Tells a change file from a snapshot. It has the same format, but only the rows after some revision. */
+/** Detects change files: incremental backups that have a snapshot's format, but only the rows after some revision. */
 final class ChangeFiles {
 
-    /** An empty bucket, which sorts just before {@code key}. Older releases would restore a row of {@code meta}. */
+    /**
+     * The empty bucket that marks a change file; it sorts just before {@code key}. A {@code meta} row would not do as a
+     * marker, because older releases would restore it.
+     */
     static final String MARKER = "garboardChanges";
 
     private static final Pattern NAME =
@@ -45,8 +48,8 @@ final class ChangeFiles {
     }
 
     /**
-     * For releases 682fa369 and e2e8ca05, which wrote no marker. A snapshot has a row of every revision after its last
-     * compaction, and a change file has none up to there.
+     * Detects the unmarked change files of releases 682fa369 and e2e8ca05. A snapshot has a row for every revision
+     * after its last compaction, whereas a change file has no rows up to that compaction, and may start later.
      */
     private static boolean lacksRows(SavedState state) throws IOException {
         long compacted = Math.max(
@@ -57,7 +60,7 @@ final class ChangeFiles {
         try {
             state.database().read(Tables.KEY.name(), (key, value) -> {
                 if (first[0] == 0) {
-                    // A malformed key is for SavedState.check to report.
+                    // SavedState.check reports malformed keys, so tolerate them here.
                     first[0] = key.length < REVISION_BYTES ? 1 : Revision.mainOf(key);
                 }
                 if (first[0] != compacted + 1 || compacted == 1) {
@@ -69,7 +72,8 @@ final class ChangeFiles {
         } catch (EnoughException e) {
             return first[0] > compacted + 1;
         }
-        // No row outlived the compaction. Garboard keeps that revision's own row, but older versions of etcd do not.
+        // No row at or before the compaction revision exists. Garboard keeps that revision's row, but older etcd does
+        // not, so require further evidence of a change file.
         return compacted > 1 && (changesOlderKey[0] || state.lineage().getTimelinesCount() > 0);
     }
 

@@ -28,13 +28,14 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * One snapshot on its way to a client: the database page by page, then its SHA-256, as etcd sends it.
+ * Streams one snapshot to a client as etcd does: the database page by page, then its SHA-256.
  *
- * <p>All of it is read from one view of the engine, twice: the first page says how many there are. The worker reads on
- * while less than some pieces wait to be taken, so a slow client costs no thread and little memory; but the engine
- * keeps what the view shows.
+ * <p>One backend view is read twice, first only to count the pages, because the first page holds that count. The worker
+ * pauses while {@link #PIECES_MAX} chunks are queued, so a slow client costs no thread and little memory. However, the
+ * backend cannot reuse the view's space meanwhile.
  *
- * <p>One task at a time runs on the worker, and only it touches what is being read; the lock hands it on to the next.
+ * <p>One task at a time runs on the worker, and only that task reads the view. This object's lock publishes the read
+ * state to the next task.
  *
  * <p>Source: etcd's {@code server/etcdserver/api/v3rpc/maintenance.go}.
  */
@@ -45,20 +46,20 @@ final class ClientSnapshot implements SnapshotStream {
     private static final int PIECE_BYTES = 32 * BoltWriter.PAGE_BYTES;
     private static final int PIECES_MAX = 16;
     private static final int ROWS_A_STEP = 8;
-    /** What is read at a stretch: about a millisecond's work, since others have something to do. */
+    /** Limits one turn on the worker to about a millisecond, so that other tasks get to run. */
     private static final int STEPS_A_TURN = 128;
 
     private static final int TURN_BYTES = 4 * PIECE_BYTES;
     /**
-     * Between turns, for each entry that was applied meanwhile. Under load, an entry has the writes of about a millisecond;
-     * whoever writes only now and then is not disturbed.
+     * The pause between turns, per log entry applied since the last turn. Under load, an entry holds about a
+     * millisecond of writes. Occasional writes are not slowed by a snapshot, and cause few pauses.
      */
     private static final long REST_NANOS_AN_ENTRY = TimeUnit.MILLISECONDS.toNanos(1);
 
     private static final long REST_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(5);
-    /** How often to check whether the requested commit is done. */
+    /** How often to check whether the backend has committed the entries that the snapshot must include. */
     private static final long LOOK_AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
-    /** Whoever takes nothing for so long is not going to; and what a view shows, the engine cannot use again. */
+    /** The timeout for a client that takes no data. Its open view keeps the backend from reusing space. */
     private static final int IDLE_SECONDS_MAX = 600;
 
     private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -67,7 +68,7 @@ final class ClientSnapshot implements SnapshotStream {
     private final Worker worker;
     private final FaultHandler faults;
     private final LongSupplier appliedIndex;
-    /** Which entries it must include. */
+    /** The snapshot must include all log entries up to this index. */
     private final long firstIndex;
 
     private final long afterRevision;
@@ -75,7 +76,7 @@ final class ClientSnapshot implements SnapshotStream {
     private final Runnable onReady;
     private final Consumer<ClientSnapshot> onEnd;
 
-    /** What is being read: into a writer that measures, first, which tells how many pages there are. */
+    /** One pass over the view. The first pass only counts the pages, and the second writes them. */
     private record Reading(EngineView view, StateCopy rows, BoltWriter writer) {}
 
     private @Nullable Reading reading;
@@ -86,7 +87,7 @@ final class ClientSnapshot implements SnapshotStream {
     // Guarded by this.
     private final ArrayDeque<SnapshotResponse> ready = new ArrayDeque<>();
     private boolean working;
-    /** Whether a task is going to go on, and nothing is read until then. */
+    /** Whether a read task is scheduled but has not started yet. */
     private boolean resting;
 
     private long indexBefore;
@@ -112,7 +113,7 @@ final class ClientSnapshot implements SnapshotStream {
         this.faults = faults;
         this.appliedIndex = appliedIndex;
         this.indexBefore = appliedIndex.getAsLong();
-        // A write is acknowledged before its index is published.
+        // A write is acknowledged before appliedIndex covers it, so also consult the storage's index.
         this.firstIndex = Math.max(indexBefore, storage.applied().index());
         this.afterRevision = afterRevision;
         this.storageVersion = storageVersion;
@@ -162,7 +163,7 @@ final class ClientSnapshot implements SnapshotStream {
         end(null);
     }
 
-    /** Breaks it off, unless it has ended. */
+    /** Closes the stream. If {@code why} is not null and reading is unfinished, fails the client with it. */
     void end(@Nullable EtcdError why) {
         boolean tell;
         synchronized (this) {
@@ -181,7 +182,7 @@ final class ClientSnapshot implements SnapshotStream {
 
     // ---- on the worker ----
 
-    /** Has the worker read on if there is room for it, and after a while if others write. */
+    /** Schedules the next turn if the queue has room, with a delay if entries were applied since the last one. */
     private void readOn() {
         long index = appliedIndex.getAsLong();
         long restNanos;
@@ -215,7 +216,7 @@ final class ClientSnapshot implements SnapshotStream {
         read();
     }
 
-    /** The task has ended; what it read from is closed if that is not needed any more. */
+    /** Marks the read task as finished, and closes the view if it is no longer needed. */
     private synchronized void stopped() {
         working = false;
         if (closed || allRead) {
@@ -228,7 +229,7 @@ final class ClientSnapshot implements SnapshotStream {
             try {
                 reading.view.close();
             } catch (UncheckedBackendFailure e) {
-                // What has been read is still good.
+                // A failure to close the view does not invalidate the data already read.
                 Supervisor.logRequestFailure(e.thrown());
             }
             reading = null;
@@ -272,12 +273,12 @@ final class ClientSnapshot implements SnapshotStream {
         onReady.run();
     }
 
-    /** Another engine is about to take this one's place, and waits for the view. */
+    /** Aborts a read because the backend is being replaced, which waits for all its views to close. */
     private static final class EngineReplacedException extends IOException {
         private static final long serialVersionUID = 1;
     }
 
-    /** Returns whether the engine has everything that the snapshot must include. */
+    /** Opens the view and returns true, or requests a commit and returns false if the backend still lacks entries. */
     private boolean open() throws StorageException {
         if (storage.committed().index() < firstIndex && !isClosed()) {
             storage.requestCommit(firstIndex);
@@ -294,7 +295,7 @@ final class ClientSnapshot implements SnapshotStream {
         return new Reading(view, new StateCopy(view.view(), writer, afterRevision), writer);
     }
 
-    /** While a client takes nothing, nobody else looks whether the view is in somebody's way. */
+    /** Runs every second. Aborts the stream if the client has timed out or the view blocks a backend replacement. */
     private void watch() {
         Reading now = reading;
         boolean isAwaited = now != null && now.view.isAwaited();
@@ -316,7 +317,7 @@ final class ClientSnapshot implements SnapshotStream {
         return closed;
     }
 
-    /** Returns whether there is more to be read at once: not if enough is ready, or all has been read. */
+    /** Reads for one turn. Returns false if the queue is full, everything is read, or the stream is closed. */
     private boolean readOneTurn(Reading now) throws StorageException, IOException {
         long endBytes = now.rows.copiedBytes() + TURN_BYTES;
         for (int i = 0; i < STEPS_A_TURN && now.rows.copiedBytes() < endBytes && !isClosed(); i++) {
@@ -344,13 +345,13 @@ final class ClientSnapshot implements SnapshotStream {
         return ready.size() >= PIECES_MAX;
     }
 
-    /** The first page can be written: how many there are is known now. */
+    /** Starts the second pass, which writes the pages, now that the first pass has counted them. */
     private void beginPages(Reading measured, long pages) throws StorageException, IOException {
         leftBytes = pages * BoltWriter.PAGE_BYTES;
         SnapshotInfo read = SnapshotInfoReader.read(measured.view);
         synchronized (this) {
             info = read;
-            // The newest rows may be deletions that a compaction took.
+            // The newest rows may have been tombstones that a compaction removed.
             revision = Math.max(measured.rows.lastRevision(), compactRevision);
         }
         LOG.atLevel(afterRevision == 0 ? Level.INFO : Level.DEBUG)

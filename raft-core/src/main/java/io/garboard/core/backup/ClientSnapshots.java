@@ -12,10 +12,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.LongSupplier;
 
-/** The snapshots that clients save. Any thread. */
+/** Opens and tracks the snapshot streams that clients download. Thread-safe. */
 public final class ClientSnapshots implements AutoCloseable {
 
-    /** Each holds a view of the engine, and some memory. */
+    /** Limits concurrent snapshots, since each holds a backend view and some memory. */
     private static final int OPEN_MAX = 4;
 
     private static final long CLOSE_MILLIS = 60_000;
@@ -35,17 +35,17 @@ public final class ClientSnapshots implements AutoCloseable {
     }
 
     /**
-     * Begins one.
+     * Starts streaming a snapshot.
      *
-     * @param appliedIndex which entries it must include
+     * @param appliedIndex supplies the applied index; the snapshot includes all entries applied at the time of the call
      * @param afterRevision see {@link io.garboard.core.service.BackupService#changesAfter}
-     * @param onReady called when there is something to poll; any thread
+     * @param onReady called on any thread when there is something to poll
      */
     public SnapshotStream open(LongSupplier appliedIndex, long afterRevision, Runnable onReady) {
         return open(appliedIndex, afterRevision, "", onReady);
     }
 
-    /** The same, with the storage version in every response. */
+    /** Starts streaming a snapshot, with {@code storageVersion} in every response. */
     public SnapshotStream open(LongSupplier appliedIndex, long afterRevision, String storageVersion, Runnable onReady) {
         ClientSnapshot snapshot = new ClientSnapshot(
                 storage, worker, faults, appliedIndex, afterRevision, storageVersion, onReady, this::ended);
@@ -65,7 +65,7 @@ public final class ClientSnapshots implements AutoCloseable {
         }
     }
 
-    /** Breaks off what is under way. No view is open when it returns. */
+    /** Aborts all open snapshots, and waits for the worker to close their views. */
     @Override
     public void close() {
         List<ClientSnapshot> left;

@@ -10,8 +10,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The end of a stopped etcd's log: what its database lacks. Entries that are not known to be committed count too, as they would for
- * a new leader.
+ * The entries in a stopped etcd's WAL that its database has not applied. Includes entries that are not known to be
+ * committed, which a new leader would keep too.
  */
 final class EtcdLog implements EtcdWal.EntryConsumer {
 
@@ -49,7 +49,7 @@ final class EtcdLog implements EtcdWal.EntryConsumer {
         }
     }
 
-    /** With the objects that hold it. */
+    /** Estimates an entry's heap size, including object overhead. */
     private static long bytes(EtcdWal.Entry entry) {
         return entry.data().size() + 100L;
     }
@@ -68,7 +68,7 @@ final class EtcdLog implements EtcdWal.EntryConsumer {
         term = Math.max(term, current);
     }
 
-    /** The highest that the member has seen. */
+    /** Returns the highest term that the etcd member has seen. */
     long term() {
         return Math.max(term, last.term());
     }
@@ -77,7 +77,10 @@ final class EtcdLog implements EtcdWal.EntryConsumer {
         return last;
     }
 
-    /** The encoded commands that bring the database up to {@link #last}. {@link EtcdMembership} has the changes of members. */
+    /**
+     * Returns the encoded commands that bring the database up to {@link #last}. Omits membership changes, which
+     * {@link EtcdMembership} handles.
+     */
     List<byte[]> commands() throws IOException {
         if (appliedIndex + tail.size() < last.index()) {
             throw cannotApply(

@@ -33,10 +33,10 @@ final class EtcdMembership {
 
     private final long appliedIndex;
 
-    /** Whether each of Raft's members is a learner. */
+    /** Maps the id of each member in Raft's configuration to whether it is a learner. */
     private final Map<Long, Boolean> learners = new TreeMap<>(Long::compareUnsigned);
 
-    /** The database's list, with the changes that it lacks. */
+    /** The members that the database lists, by id, updated with the membership changes in the WAL. */
     private final Map<Long, ClusterMember> described = new HashMap<>();
 
     private final TreeMap<Long, ByteString> changes = new TreeMap<>();
@@ -47,7 +47,7 @@ final class EtcdMembership {
         this.appliedIndex = appliedIndex;
     }
 
-    /** @param listed by the database, which has the entries up to {@code appliedIndex}; they decide if Raft's state is incomplete */
+    /** @param listed the database's members as of {@code appliedIndex}; the fallback if Raft's state is incomplete */
     static List<ClusterMember> read(Path directory, List<ClusterMember> listed, long appliedIndex) throws IOException {
         EtcdMembership raft = new EtcdMembership(appliedIndex);
         listed.forEach(member -> raft.described.put(member.id(), member));
@@ -109,7 +109,7 @@ final class EtcdMembership {
                 }
             }
         }
-        // etcd has rejected the addition of any other.
+        // If the member is not in the list, etcd rejected its addition.
         if (type != UPDATE && described.containsKey(id)) {
             learners.put(id, type == ADD_LEARNER);
         }

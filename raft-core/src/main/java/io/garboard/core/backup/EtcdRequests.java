@@ -38,19 +38,19 @@ final class EtcdRequests {
 
     private static final int HEADER = 100;
 
-    /** Also the method of a bare v2 request, with which etcd 3.4 and 3.5 announce each start. */
+    /** The field of a wrapped v2 request, and the method field of a bare one, which etcd 3.4 and 3.5 log at start. */
     private static final int V2 = 2;
 
-    /** The id and the header; reads and logins; versions and attributes, which the new cluster has anew. */
+    /** Fields to skip: id, header, reads, logins, and the versions and attributes that the new cluster sets itself. */
     private static final Set<Integer> WITHOUT_EFFECT =
             Set.of(1, HEADER, 3, 1012, 1013, 1102, 1106, 1107, 1202, 1300, 1301, 1302);
 
     private EtcdRequests() {}
 
     /**
-     * Null if it changes nothing that is imported.
+     * Returns the equivalent command, or null if the request changes nothing that is imported.
      *
-     * @throws IOException if no command does the same
+     * @throws IOException if there is no equivalent command
      */
     static @Nullable Command translate(ByteString entry) throws IOException {
         UnknownFieldSet request = UnknownFieldSet.parseFrom(entry);
@@ -79,7 +79,7 @@ final class EtcdRequests {
             case 11 -> command.setLeaseCheckpoint(LeaseCheckpointRequest.parseFrom(body));
             default -> command.setAuthChange(authChange(field, body));
         }
-        // A list of the alarms goes through etcd's log.
+        // etcd logs even a request to list the alarms, which changes nothing.
         return command.hasAlarm() && command.getAlarm().getAction() == AlarmRequest.AlarmAction.GET
                 ? null
                 : command.build();
@@ -114,7 +114,7 @@ final class EtcdRequests {
         return change.build();
     }
 
-    /** etcd 3.4 logs passwords in clear, which Garboard's WAL must not hold. */
+    /** Requires a password hash. etcd 3.4 logs plaintext passwords instead, which Garboard's WAL must not hold. */
     private static void checkHash(String base64) throws IOException {
         try {
             if (Base64.getDecoder().decode(base64).length == 0) {

@@ -58,7 +58,7 @@ final class EtcdWal {
     interface EntryConsumer {
         void accept(Entry entry) throws IOException;
 
-        /** The member has taken this snapshot, or received it in place of its log. */
+        /** Called for each snapshot that the etcd member took, or received in place of its log. */
         default void snapshot(LogPosition position) {}
 
         default void term(long term) {}
@@ -66,7 +66,6 @@ final class EtcdWal {
 
     private final List<Path> segments;
 
-    /** @param dataDirectory etcd's */
     EtcdWal(Path dataDirectory) throws IOException {
         Path directory = dataDirectory.resolve("member").resolve("wal");
         segments = files(directory, ".wal");
@@ -76,7 +75,7 @@ final class EtcdWal {
         }
     }
 
-    /** Oldest first, as etcd names them. */
+    /** Lists the files with the suffix by name, which for etcd's files means oldest first. */
     static List<Path> files(Path directory, String suffix) throws IOException {
         if (Files.notExists(directory)) {
             return List.of();
@@ -92,7 +91,7 @@ final class EtcdWal {
         return segments.get(segments.size() - 1);
     }
 
-    /** The ids that each segment begins with. */
+    /** Returns the cluster and member ids, which etcd writes at the start of each segment. */
     WalIdentity identity() throws IOException {
         ByteBuffer content = map(newestSegment());
         for (ByteBuffer next = nextRecord(content); next.hasRemaining(); next = nextRecord(content)) {
@@ -106,8 +105,8 @@ final class EtcdWal {
     }
 
     /**
-     * Gives the entries in the order they were written, overwritten ones too, and returns the commit index. Like etcd, it ignores a
-     * torn write at the end.
+     * Passes the entries to the consumer in write order, including overwritten ones, and returns the commit index. Like
+     * etcd, ignores a torn write at the end.
      *
      * @param fromIndex the segments that end before this entry are skipped
      */
@@ -155,7 +154,7 @@ final class EtcdWal {
         return name.matches() ? Long.parseLong(name.group(1), 16) : Long.MAX_VALUE;
     }
 
-    /** Null if it is cut off, malformed, or fails its checksum. */
+    /** Parses a record. Returns null if it is truncated, is malformed or fails its checksum. */
     private static @Nullable UnknownFieldSet verified(ByteBuffer bytes, CRC32C crc) throws IOException {
         try {
             UnknownFieldSet record = UnknownFieldSet.parseFrom(CodedInputStream.newInstance(bytes.duplicate()));
@@ -182,7 +181,7 @@ final class EtcdWal {
         return !isWhole;
     }
 
-    /** Java's CRC32C cannot be seeded, so it is fed the four bytes that lead to this value. */
+    /** Returns a CRC32C at the given value. Java's cannot be seeded, so it is fed four bytes that yield the value. */
     static CRC32C continuing(int value) {
         int state = ~value;
         for (int bit = 0; bit < Integer.SIZE; bit++) {
@@ -196,14 +195,14 @@ final class EtcdWal {
         return crc;
     }
 
-    /** A segment has 64 MB, which a small container's heap has not. */
+    /** Memory-maps a segment, because its 64 MB may not fit in a small container's heap. */
     private static ByteBuffer map(Path segment) throws IOException {
         try (FileChannel file = FileChannel.open(segment)) {
             return file.map(FileChannel.MapMode.READ_ONLY, 0, file.size()).order(ByteOrder.LITTLE_ENDIAN);
         }
     }
 
-    /** Empty at the end. */
+    /** Returns the next record's bytes, or an empty buffer at the end of the segment or for a truncated record. */
     private static ByteBuffer nextRecord(ByteBuffer content) {
         long header = content.remaining() < Long.BYTES ? 0 : content.getLong();
         long length = header & LENGTH_MASK;

@@ -36,13 +36,13 @@ final class EtcdWalTail {
     private static final int LEASE_GRANT = 8;
     private static final int LEASE_REVOKE = 9;
 
-    /** Also the method of a bare v2 request, with which etcd 3.4 announces each start. */
+    /** The field of a wrapped v2 request, and the method field of a bare one, which etcd 3.4 logs at each start. */
     private static final int V2 = 2;
 
-    /** The id and the header; reads and logins; compactions, alarms and lease checkpoints, whose loss loses no data. */
+    /** Request fields whose loss loses no data: id, header, reads, logins, compactions, alarms, lease checkpoints. */
     private static final Set<Integer> HARMLESS = Set.of(1, 100, 3, 1012, 1013, 1102, 1106, 1107, 1202, 7, 10, 11);
 
-    /** Bounds the memory, and the work for each row of the database. */
+    /** Limits the transactions to examine, which bounds the memory and the work per database row. */
     private static final int TXNS_MAX = 1_000;
 
     private static final long TXN_BYTES_MAX = 16L << 20;
@@ -58,7 +58,7 @@ final class EtcdWalTail {
         this.appliedIndex = appliedIndex;
     }
 
-    /** Whether an entry was committed is not certain from the WAL alone: it counts. */
+    /** Records a WAL entry. Every entry counts as committed, since the WAL alone cannot rule that out. */
     void add(EtcdWal.Entry entry) throws IOException {
         lastIndex = entry.index();
         if (missing || entry.index() <= appliedIndex || !entry.isRequest()) {
@@ -107,12 +107,12 @@ final class EtcdWalTail {
         if (leaseExists.entrySet().stream().anyMatch(lease -> lease.getValue() != leases.contains(lease.getKey()))) {
             return false;
         }
-        // As long as none of them changes a key, each ran on the keys that the database has.
+        // As long as no transaction changes a key, each one ran against the state that the database has.
         Map<ByteString, KeyValue> live = txns.isEmpty() ? Map.of() : mentionedKeys(database);
         return txns.stream().noneMatch(txn -> mayChange(txn, live));
     }
 
-    /** The live keys that are compared, with their values, and those that may be deleted. */
+    /** Returns the live keys that the transactions compare (with their rows) or may delete (with empty rows). */
     private Map<ByteString, KeyValue> mentionedKeys(BoltFile database) throws IOException {
         Set<ByteString> compared = new HashSet<>();
         Set<KeyRange> deleted = new HashSet<>();

@@ -42,7 +42,7 @@ public final class KeyHistory {
             KeyValue row;
             try {
                 last[0] = Revision.mainOf(revision);
-                // The row that bumps a restored revision is empty.
+                // Also skip the empty row with which a restore bumps the revision.
                 if (last[0] <= after || !encoded.hasRemaining()) {
                     return;
                 }
@@ -65,7 +65,7 @@ public final class KeyHistory {
         return last[0];
     }
 
-    /** The oldest revision whose state the file has in full. */
+    /** Returns the oldest revision that is readable in the file: its compaction revision, or 1. */
     public static long oldestRevision(SavedState file) throws IOException {
         long oldest = 1;
         for (String name : List.of(Restore.SCHEDULED_COMPACTION, Restore.FINISHED_COMPACTION)) {

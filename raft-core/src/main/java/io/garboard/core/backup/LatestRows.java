@@ -26,25 +26,26 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * For each key of a key space, which of its rows is the latest: what the index of a running member tells too, but in a
- * file, since the heap of a running member has no room for another index. Confined to one thread.
+ * Maps each live key to the revision of its latest row. Unlike the key index, it lives in a memory-mapped file, since a
+ * running member's heap has no room for a second index. Confined to one thread.
  *
- * <p>A table with linear probing, whose size follows the live keys. Keys are told apart by 128 bits of a salted SHA-256.
+ * <p>A hash table with linear probing that grows with the live keys. A key is identified by 128 bits of a salted
+ * SHA-256. An entry has these fields, with their sizes in bytes:
  *
  * <pre>
- * entry: 16 hash of the key, whose first half is 0 only if the entry is free | 8 main revision | 8 sub revision
+ * 16 hash of the key, whose first half is 0 only if the entry is free | 8 main revision | 8 sub revision
  * </pre>
  */
 public final class LatestRows implements KeptRows, Closeable {
 
     private static final int ENTRY_LONGS = 4;
     private static final int FIRST_ENTRIES = 1 << 10;
-    /** What can be mapped at once. */
+    /** The largest table that fits in one memory mapping. */
     private static final int ENTRIES_MAX = 1 << 25;
 
     private static final int ZEROS_BYTES = 1 << 16;
 
-    /** Its files are mapped, and written at random. */
+    /** The name prefix of the table's temporary files, which are memory-mapped and written at random offsets. */
     public static final String FILE_PREFIX = "latest-";
 
     private final Path directory;
@@ -55,7 +56,7 @@ public final class LatestRows implements KeptRows, Closeable {
     private int entries = FIRST_ENTRIES;
     private int used;
 
-    /** An empty one; {@code directory}: where its file is, which nobody sees. */
+    /** Creates an empty table, backed by an unlinked temporary file in {@code directory}. */
     LatestRows(Path directory) throws IOException {
         this.directory = directory;
         new SecureRandom().nextBytes(salt);
@@ -67,7 +68,10 @@ public final class LatestRows implements KeptRows, Closeable {
         this.table = map(FIRST_ENTRIES);
     }
 
-    /** Those of a state that nobody changes. Also checks that every row decrypts, which saves a pass over data that is not cached. */
+    /**
+     * Builds the table from the rows in {@code view}. Also checks that every row decrypts, which saves a second pass
+     * over uncached data.
+     */
     public static LatestRows of(ReadView view, Path directory, RowDecryptor decryptor)
             throws StorageException, IOException, UnreadableRowException {
         LatestRows latest = new LatestRows(directory);
@@ -94,7 +98,7 @@ public final class LatestRows implements KeptRows, Closeable {
             FileChannel channel = FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE);
             files.add(channel);
             long bytes = (long) count * ENTRY_LONGS * Long.BYTES;
-            // Written rather than left as a hole: a full disk is an error here, and a crash of the JVM later.
+            // Write zeros, so that a full disk is an IOException now. With a sparse file it would crash the JVM later.
             for (long left = bytes; left > 0; ) {
                 left -= channel.write(ByteBuffer.allocate((int) Math.min(left, ZEROS_BYTES)));
             }
@@ -118,7 +122,7 @@ public final class LatestRows implements KeptRows, Closeable {
         return at & (entries * ENTRY_LONGS - 1);
     }
 
-    /** Where the entry is, or would be. */
+    /** Returns the offset of the entry with this hash, or of the free slot where it belongs. */
     private int find(long high, long low) {
         int at = home(high);
         while (table.get(at) != 0 && (table.get(at) != high || table.get(at + 1) != low)) {
@@ -131,7 +135,7 @@ public final class LatestRows implements KeptRows, Closeable {
         return table.get(at) == 0 ? null : Revision.key(table.get(at + 2), table.get(at + 3));
     }
 
-    /** Takes the next row of a key, and returns the one that it replaces; null if the key was not live. */
+    /** Records a key's next row. Returns the key of the row that it supersedes, or null if the key was not live. */
     byte @Nullable [] put(byte[] key, byte[] rowKey) throws IOException {
         if (used == entries / 4 * 3) {
             grow();
@@ -148,7 +152,7 @@ public final class LatestRows implements KeptRows, Closeable {
         return replaced;
     }
 
-    /** Moves up the entries that a probe would no longer reach. */
+    /** Removes an entry, and shifts back the following entries that a probe would no longer reach. */
     private void remove(int at) {
         int hole = at;
         for (int next = wrap(at + ENTRY_LONGS); table.get(next) != 0; next = wrap(next + ENTRY_LONGS)) {
@@ -182,7 +186,7 @@ public final class LatestRows implements KeptRows, Closeable {
         return Arrays.equals(rowKeyAt(find(hashed.get(0), hashed.get(1))), rowKey);
     }
 
-    /** A mapping would keep its disk space until it is garbage collected. */
+    /** Truncates and closes the file. Otherwise its mapping would hold the disk space until garbage collection. */
     private static void release(FileChannel file) throws IOException {
         try (file) {
             file.truncate(0);

@@ -20,15 +20,15 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * The replicated record of the backup files that were taken from this state. A member may continue a file only if it is
- * recorded here: that proves the file captures a prefix of the member's own log. Confined to the apply loop.
+ * The replicated record of the backup files that were taken from this state. A member may extend a backup chain only
+ * from a file recorded here, which proves that the file holds a prefix of its own log. Confined to the apply loop.
  */
 public final class LineageStore {
     static final String ROW_KEY = "garboardBackupLineage";
 
     private static final byte[] ROW = ROW_KEY.getBytes(US_ASCII);
 
-    /** Older timelines are found through the links in the backup store. */
+    /** The number of timelines that a lineage keeps. Older ones are found through links in the backup store. */
     public static final int TIMELINES_MAX = 64;
 
     private final BufferedStorage storage;
@@ -37,14 +37,14 @@ public final class LineageStore {
         this.storage = storage;
     }
 
-    /** Applies a mark. It took effect if its timeline is the last of the returned lineage. */
+    /** Applies a backup mark. The mark took effect if its timeline is the last of the returned lineage. */
     public BackupLineage apply(BackupMark mark) throws StorageException {
         BackupLineage next = apply(read(), mark);
         storage.put(Tables.META, ROW, next.toByteArray());
         return next;
     }
 
-    /** The lineage after a mark. */
+    /** Returns the lineage after a mark: index 0 starts a timeline, and any other advances the last if it matches. */
     public static BackupLineage apply(BackupLineage lineage, BackupMark mark) {
         List<BackupTimeline> timelines = new ArrayList<>(lineage.getTimelinesList());
         int last = timelines.size() - 1;
@@ -64,7 +64,7 @@ public final class LineageStore {
                 .build();
     }
 
-    /** Records that all timelines so far belong to another log. */
+    /** Flags all recorded timelines as restored, since their indexes refer to the Raft log before the restore. */
     public void markRestored() throws StorageException {
         BackupLineage lineage = read();
         if (lineage.getTimelinesCount() > 0) {
@@ -72,7 +72,7 @@ public final class LineageStore {
         }
     }
 
-    /** Adds timelines whose place a restored backend takes. */
+    /** Records in a restored backend's lineage the backup timelines that it replaces. */
     public static void addReplaced(StateMachineStorage engine, List<BackupTimeline> replaced)
             throws IOException, StorageException {
         BackupLineage.Builder lineage = BackupLineage.newBuilder();

@@ -7,14 +7,14 @@ import java.nio.ByteOrder;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 
-/** Hands a database on in pieces, in order, and computes the SHA-256 that belongs behind it. Confined to one thread. */
+/** Splits a bbolt database into chunks as it is written, and computes its trailing SHA-256. Not thread-safe. */
 final class PagePieces implements BoltWriter.Sink {
 
-    /** Where they go. */
+    /** Receives the chunks in order. */
     @FunctionalInterface
     interface Target {
 
-        /** Takes the next piece, which is its own from now on. */
+        /** Takes ownership of the next chunk. */
         void take(ByteBuffer piece) throws IOException;
     }
 
@@ -41,7 +41,7 @@ final class PagePieces implements BoltWriter.Sink {
         return ByteBuffer.allocate(sizeBytes).order(ByteOrder.LITTLE_ENDIAN);
     }
 
-    /** What is longer than a piece has one of its own. */
+    /** Returns a buffer with {@code sizeBytes} free. A request above the chunk size gets a chunk of its own. */
     @Override
     public ByteBuffer room(int sizeBytes) throws IOException {
         if (piece.remaining() < sizeBytes) {
@@ -59,7 +59,7 @@ final class PagePieces implements BoltWriter.Sink {
         }
     }
 
-    /** Hands on what is left; returns the SHA-256 of all. */
+    /** Emits the last chunk, and returns the SHA-256 of all chunks. */
     byte[] finish() throws IOException {
         handOn();
         return sha256.digest();

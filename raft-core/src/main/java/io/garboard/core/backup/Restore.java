@@ -32,9 +32,9 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes one state out of a saved one and the changes after it, up to any revision.
+ * Restores the state at a chosen revision from a snapshot and the change files after it.
  *
- * <p>Rows of table key are the changes themselves, and are put in one after the other. {@link UnversionedRows}
+ * <p>The rows of the {@code key} table are the changes themselves, and are inserted in order. {@link UnversionedRows}
  * chooses the rows of all other tables.
  *
  * <p>Confined to one thread.
@@ -44,37 +44,33 @@ public final class Restore {
     static final String SCHEDULED_COMPACTION = "scheduledCompactRev";
     static final String FINISHED_COMPACTION = "finishedCompactRev";
 
-    /** The tables that are restored as a whole. A new cluster has its own members. */
+    /** The tables that are restored whole, not by revision. Excludes the members, since a new cluster has its own. */
     static final List<Table> UNVERSIONED_TABLES = Tables.ALL.stream()
             .filter(table ->
                     !List.of(Tables.KEY, Tables.MEMBERS, Tables.MEMBERS_REMOVED).contains(table))
             .toList();
 
-    /** What a new cluster has anew. */
+    /** The {@code meta} rows that are not restored, because they describe the old cluster. */
     private static final Set<String> LEFT_OUT =
             Set.of("consistent_index", "term", "confState", "storageVersion", QuotaStore.ROW_KEY);
 
-    /** A saved state, which is opened when its turn comes: there may be thousands. */
+    /** A snapshot or change file. It is opened only when needed, since a chain may have thousands. */
     @FunctionalInterface
     public interface Part {
 
-        /** Opens it; it is closed when it has been read. */
+        /** Opens the file. The restore closes it after reading. */
         SavedState open() throws IOException;
     }
 
-    /** Finds the keys for the values of a state. */
+    /** Supplies the decryption keys for a restored state. */
     @FunctionalInterface
     public interface Decryption {
 
-        /**
-         * What gives the state's rows in clear.
-         *
-         * @throws IOException if there is no key
-         */
+        /** Returns a decryptor for the rows written under {@code state}, or throws if the key is not available. */
         RowDecryptor of(EncryptionState state) throws IOException;
     }
 
-    /** Reconciles the parts' encryption states: re-encryption rewrites rows in place, which no later part contains. */
+    /** Merges the files' encryption states, since change files omit the rows that re-encryption rewrote in place. */
     @FunctionalInterface
     public interface EncryptionMerge {
         /**
@@ -98,27 +94,25 @@ public final class Restore {
     private @Nullable Workspace workspace;
     private @Nullable SurvivingRows survivors;
 
-    /** Of the first part: the member has to finish any later compaction. */
+    /** The first part's finished-compaction revision. The restored member must finish any later compaction. */
     private ByteString finishedCompaction = ByteString.EMPTY;
 
     private int savedVoters;
 
     /**
-     * A restore of these.
+     * Creates a restore that fails if the encryption state differs between the parts.
      *
-     * @param parts the first with all rows, each other with those that came after the one before it; more than once is
-     *     no
-     *     harm
-     * @param toRevision at most up to there; not before the first part's
+     * @param parts a snapshot, followed by its change files in order; they may overlap
+     * @param toRevision the highest revision to restore; must not be before the snapshot's revision
      */
     public Restore(List<Part> parts, long toRevision) {
         this(parts, toRevision, Restore::refuseMerge, List.of());
     }
 
     /**
-     * The same for parts between which encryption may have changed.
+     * Creates a restore that uses {@code merge} if the encryption state differs between the parts.
      *
-     * @param replaced backup timelines whose place the restored state takes, besides those in its lineage
+     * @param replaced the backup timelines that the restored state replaces, besides those in its own lineage
      */
     public Restore(List<Part> parts, long toRevision, EncryptionMerge merge, List<BackupTimeline> replaced) {
         this.parts = List.copyOf(parts);
@@ -132,34 +126,33 @@ public final class Restore {
                 + ": use garboard backup restore");
     }
 
-    /** For etcd's own database, which keeps its alarms, and which no hash vouches for. */
+    /** Selects import mode, for etcd's own database: keeps the alarms, and validates rows, as there is no hash. */
     Restore importing() {
         imports = true;
         return this;
     }
 
-    /** Leaves out the rows that the cluster had compacted, and stops before the disk is full. */
+    /** Makes the restore skip the rows that the cluster had compacted, and fail before it fills the disk. */
     public Restore compacted(Workspace space, SurvivingRows rows) {
         workspace = space;
         survivors = rows;
         return this;
     }
 
-    /** Where the result may differ from the original. Known once {@link #into} has returned. */
+    /** Returns warnings about where the result may differ from the original. Call after {@link #into}. */
     public List<String> warnings() {
         return List.copyOf(warnings);
     }
 
     /**
-     * Puts the state into an engine that is empty, but for what belongs to the cluster that it was saved from: its
-     * members, their alarms and where its log was. To be called once.
+     * Writes the state into an empty backend, omitting the old cluster's members, log position and, unless importing,
+     * alarms. Call once.
      *
-     * @param bumpRevisions how many revisions later the new cluster begins, with all history compacted: whoever watches
-     *     the
-     *     old one then finds out, and reads everything anew. 0: where the old one was
-     * @param leftBytes hears how much of a part is still to come, roughly
-     * @return the last revision of it
-     * @throws IOException if a page is damaged; the engine is of no use then
+     * @param bumpRevisions if positive, adds this to the revision and marks all history compacted, so that watchers of
+     *     the old cluster fail and list again
+     * @param leftBytes receives an estimate of the bytes that remain in the current part
+     * @return the last restored revision, without the bump
+     * @throws IOException if a page is corrupt; the backend is then unusable
      */
     public long into(StateMachineStorage engine, long bumpRevisions, LongConsumer leftBytes)
             throws IOException, StorageException {
@@ -168,7 +161,7 @@ public final class Restore {
         try {
             fill(loader, leftBytes);
             if (bumpRevisions > 0) {
-                // The target's own row is gone if it was a deletion that a compaction took.
+                // Prefer toRevision: lastRevision is lower if the target's row was a tombstone that was compacted.
                 bump(loader, (toRevision == Long.MAX_VALUE ? lastRevision : toRevision) + bumpRevisions);
             }
             loader.finish();
@@ -182,10 +175,10 @@ public final class Restore {
     }
 
     /**
-     * The hash of a state that was restored, up to a revision and as if it had been compacted at another: what {@link
-     * io.garboard.core.service.BackupService#hashKv} says of the member that it was saved from is the same.
+     * Hashes a restored state up to {@code revision}, as if it were compacted at {@code compactRevision}. The result
+     * equals that of {@link io.garboard.core.service.BackupService#hashKv} on the member that saved the state.
      *
-     * @param work a directory for files that are needed meanwhile
+     * @param work a directory for temporary files
      * @throws IOException if a value cannot be decrypted
      */
     public static int hashKv(
@@ -195,7 +188,7 @@ public final class Restore {
         try (ReadView view = engine.openReadView()) {
             encryption.load(view);
             RowDecryptor decryptor = decryption.of(encryption.state());
-            // The hash skips old rows, some of which clients can still read.
+            // This also checks that all rows decrypt. The hash skips old rows, some of which clients can still read.
             try (LatestRows latest = LatestRows.of(view, work, decryptor)) {
                 return LoadedKeySpace.hash(view, compactRevision, revision, decryptor, latest)
                         .hash();
@@ -205,7 +198,7 @@ public final class Restore {
         }
     }
 
-    /** As etcdutl does: an empty row makes the revision. */
+    /** Bumps the revision as etcdutl does: writes an empty row at {@code revision}, and marks it compacted. */
     private static void bump(EngineLoader loader, long revision) throws EngineFailure {
         loader.put(Tables.KEY, Revision.key(revision, 0), new byte[0]);
         loader.put(Tables.META, SCHEDULED_COMPACTION.getBytes(US_ASCII), Revision.key(revision, 0));
@@ -241,7 +234,7 @@ public final class Restore {
         }
     }
 
-    /** Returns whether all of them belong to the state. */
+    /** Copies the part's new key rows up to the target revision. Returns false if it has rows beyond the target. */
     private boolean putChanges(EngineLoader loader, SavedState part, LongConsumer leftBytes) throws IOException {
         long before = lastRevision;
         long[] left = {part.database().sizeBytes()};
@@ -270,7 +263,7 @@ public final class Restore {
         return isWhole[0];
     }
 
-    /** Of the cluster that was saved, once {@link #into} has read it. */
+    /** Returns the number of voters in the cluster that was saved. Call after {@link #into}. */
     public int savedVoters() {
         return savedVoters;
     }
@@ -292,7 +285,7 @@ public final class Restore {
         for (Table table : UNVERSIONED_TABLES) {
             Map<ByteString, ByteString> rows = unversioned.of(table);
             if (table.equals(Tables.ALARM) && !imports) {
-                // They name members that are gone. The new ones raise their own.
+                // The alarms name members of the old cluster. The new members raise their own.
                 after.corruptionWarning().ifPresent(warnings::add);
                 rows.clear();
             }
@@ -317,12 +310,12 @@ public final class Restore {
         meta.compute(ByteString.copyFromUtf8(key), (unused, old) -> value.isEmpty() ? null : value);
     }
 
-    /** The encryption state of the result. Known once {@link #into} has returned. */
+    /** Returns the encryption state of the restored data. Call after {@link #into}. */
     public EncryptionState restoredEncryption() throws IOException {
         EncryptionState.Builder state =
                 (encryption.size() == 1 ? encryption.get(0) : merge.merge(encryption, lastRevision)).toBuilder();
         if (state.hasReencryption()) {
-            // An index of the old log would delay key retirement until the new log is as long.
+            // This index refers to the old log, and would delay key retirement until the new log reaches it.
             state.getReencryptionBuilder().clearCompleteIndex();
         }
         return state.build();

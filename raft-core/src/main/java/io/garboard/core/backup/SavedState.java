@@ -43,27 +43,26 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file that {@code snapshot save} has made, here or at an etcd: a database, and behind it its SHA-256.
- *
- * <p>Confined to one thread.
+ * An open snapshot file, saved by Garboard or etcd: a bbolt database followed by its SHA-256. Also reads change files
+ * and the database of a stopped etcd. Confined to one thread.
  */
 public final class SavedState implements Closeable {
 
     private static final int DIGEST_BYTES = 32;
-    /** Databases end with a whole page, so only the digest can have so many bytes more. */
+    /** A database's size is a multiple of this, so a remainder of 32 bytes shows that a digest is appended. */
     private static final int PAGE_MULTIPLE = 512;
 
     private static final int PIECE_BYTES = 1 << 20;
     private static final int REVISION_BYTES = Revision.key(0, 0).length;
 
     /**
-     * What is in it.
+     * Statistics of a snapshot file.
      *
-     * @param hash over all buckets, as etcdutl computes it
-     * @param revision the last one
-     * @param rows of all buckets, past revisions included
-     * @param sizeBytes of the database
-     * @param valueBytes of all rows
+     * @param hash the hash of all buckets, as etcdutl computes it
+     * @param revision the last revision
+     * @param rows the number of rows in all buckets, including past revisions
+     * @param sizeBytes the size of the database
+     * @param valueBytes the total size of all rows' values
      */
     public record Summary(int hash, long revision, long rows, long sizeBytes, long valueBytes) {}
 
@@ -77,16 +76,16 @@ public final class SavedState implements Closeable {
     }
 
     /**
-     * Opens a file and compares it with its SHA-256; or the data directory of an etcd that was stopped, which has none.
+     * Opens a snapshot file and verifies its SHA-256, or opens a stopped etcd's data directory, which has no hash.
      *
-     * @param skipHash whether it may have none, as a database that was copied from a data directory
-     * @throws IOException if it has changed since it was saved, or is something else, such as a change file
+     * @param skipHash whether to skip the hash check, as for a database that was copied from a data directory
+     * @throws IOException if the file is corrupt or not a snapshot, for example a change file
      */
     public static SavedState open(Path path, boolean skipHash) throws IOException {
         return open(path, skipHash, Path.of(System.getProperty("java.io.tmpdir")));
     }
 
-    /** The same, with the directory in which a compressed file is unpacked. */
+    /** Opens a snapshot as {@link #open(Path, boolean)} does, unpacking a compressed file in {@code tempDir}. */
     public static SavedState open(Path path, boolean skipHash, Path tempDir) throws IOException {
         if (Files.isDirectory(path)) {
             return new SavedState(path, BoltFile.open(StoppedEtcd.database(path)));
@@ -113,13 +112,13 @@ public final class SavedState implements Closeable {
         }
     }
 
-    /** Opens a file of a backup chain, which may be a change file, and compares it with its SHA-256. */
+    /** Opens a file of a backup chain, which may be a change file, and verifies its SHA-256. */
     public static SavedState openPart(Path path) throws IOException {
         checkDigest(path, path);
         return new SavedState(path, BoltFile.open(path));
     }
 
-    /** As {@link #openPart}, for a temporary copy: closing it destroys the file's content. */
+    /** Opens and verifies a temporary copy of a backup file. Closing the result destroys the file's content. */
     public static SavedState openScratch(Path path) throws IOException {
         SavedState state = openPart(path);
         try {
@@ -152,7 +151,7 @@ public final class SavedState implements Closeable {
             }
             ByteBuffer expected = ByteBuffer.allocate(DIGEST_BYTES);
             while (expected.hasRemaining() && channel.read(expected) >= 0) {
-                // The rest of it.
+                // Read until the digest is complete.
             }
             if (!MessageDigest.isEqual(sha256.digest(), expected.array())) {
                 throw new IOException(path + " is corrupt: hash mismatch");
@@ -161,9 +160,9 @@ public final class SavedState implements Closeable {
     }
 
     /**
-     * Reads everything there is.
+     * Reads every row, validates those of the {@code key} bucket, and returns the statistics.
      *
-     * @throws IOException if it is no state of an etcd, or damaged
+     * @throws IOException if the file is corrupt or not an etcd snapshot
      */
     public Summary check() throws IOException {
         CRC32C crc = new CRC32C();
@@ -194,7 +193,7 @@ public final class SavedState implements Closeable {
         }
     }
 
-    /** Counts the keys that exist at the last revision. Not part of {@link #check}, since it holds them all in memory. */
+    /** Counts the keys that exist at the last revision. Unlike {@link #check}, this holds all keys in memory. */
     public long liveKeys() throws IOException {
         Set<ByteString> live = new HashSet<>();
         KeyValueRow fields = new KeyValueRow();
@@ -209,7 +208,7 @@ public final class SavedState implements Closeable {
         return live.size();
     }
 
-    /** Fails if the row is corrupt. */
+    /** Parses a row into {@code fields}, and returns its main revision. Throws if the row is corrupt. */
     long revision(KeyValueRow fields, byte[] key, byte[] value) throws IOException {
         try {
             if (key.length != REVISION_BYTES && !Revision.isTombstone(key)) {
@@ -228,12 +227,12 @@ public final class SavedState implements Closeable {
         return bytes;
     }
 
-    /** The state of encryption that the rows belong to; empty if an etcd has saved them, or nothing is encrypted. */
+    /** Returns the file's encryption state, which is empty if etcd saved the file or encryption was never on. */
     public EncryptionState encryption() throws IOException {
         return EncryptionState.parseFrom(meta(EncryptionStore.ROW_KEY));
     }
 
-    /** Present if it was saved during a CORRUPT alarm, which a restore drops. */
+    /** Returns a warning if the file was saved during a CORRUPT alarm, which a restore drops. */
     public Optional<String> corruptionWarning() throws IOException {
         for (ByteString row : rows(Tables.ALARM).keySet()) {
             if (AlarmMember.parseFrom(row).getAlarm() == AlarmType.CORRUPT) {
@@ -245,7 +244,7 @@ public final class SavedState implements Closeable {
         return Optional.empty();
     }
 
-    /** The members of the cluster that it was saved from. */
+    /** Returns the members of the cluster that saved the file. */
     public List<ClusterMember> members() throws IOException {
         return ClusterMemberJson.decodeList(rows(Tables.MEMBERS).values().stream()
                 .map(ByteString::toStringUtf8)
@@ -253,7 +252,7 @@ public final class SavedState implements Closeable {
                 .getBytes(UTF_8));
     }
 
-    /** How many members vote; 0 if the list is unreadable, since a restore does not need it. */
+    /** Returns the number of voters, or 0 if the member list is unreadable, which must not fail a restore. */
     public int voters() {
         try {
             return (int) members().stream().filter(member -> !member.learner()).count();
@@ -262,7 +261,7 @@ public final class SavedState implements Closeable {
         }
     }
 
-    /** The backups that the state descends from. */
+    /** Returns the record of the backup timelines that this state descends from. */
     public BackupLineage lineage() throws IOException {
         return BackupLineage.parseFrom(meta(LineageStore.ROW_KEY));
     }
@@ -287,19 +286,19 @@ public final class SavedState implements Closeable {
         return rows;
     }
 
-    /** Makes another row of one of table key. */
+    /** Transforms the rows of the {@code key} table during a copy. */
     @FunctionalInterface
     public interface Rewriting {
 
-        /** The row in its place, which may be the same. */
+        /** Returns the row to write instead of {@code row}, which may be {@code row} itself. */
         byte[] rewrite(byte[] row) throws IOException;
     }
 
     /**
-     * Writes the same state into another file, with other rows in table key and nothing about encryption, the cluster version or the alarms of former members. The file is whole
-     * and on disk when this returns.
+     * Copies this state to a new snapshot file, rewriting the rows of the {@code key} table. Omits the encryption
+     * state, the cluster version and the alarms. The file is complete and fsynced on return.
      *
-     * @param target is not there yet
+     * @param target must not exist
      */
     public void copy(Path target, Rewriting rewriting) throws IOException {
         BoltWriter measuring = BoltWriter.measure();
@@ -309,7 +308,7 @@ public final class SavedState implements Closeable {
                 target,
                 Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
                 PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))) {
-            // Only from here on is it ours to delete.
+            // Only now is it certain that this call created the file, and so may delete it on failure.
             boolean done = false;
             try {
                 write(file, pages, rewriting);
@@ -354,8 +353,8 @@ public final class SavedState implements Closeable {
     }
 
     /**
-     * Puts the state into an engine that is empty, see {@link Restore#into}, and closes the file. An etcd's data
-     * directory keeps its alarms: an import does not cure corruption.
+     * Writes the state into an empty backend with {@link Restore#into}, and closes the file. The alarms of an etcd data
+     * directory are kept, since an import does not repair corruption.
      *
      * @return the last revision in the file
      */

@@ -16,14 +16,14 @@ import java.security.MessageDigest;
 import java.util.function.Predicate;
 
 /**
- * A backup file that has the rows of some keys, and any that share their pages. It must not be restored.
+ * A backup file filtered to the pages that hold selected keys. It is incomplete, and must not be restored.
  *
- * @param sha256 of the whole file
+ * @param sha256 the digest of the whole, unfiltered file
  */
 public record SievedFile(SavedState state, ByteString sha256) {
     private static final int REVISION_BYTES = Revision.key(0, 0).length;
 
-    /** Reads an unpacked file to its end, and compares it with its SHA-256. Closes {@code storage} on failure. */
+    /** Filters an unpacked file to the wanted keys, and verifies its SHA-256. Closes {@code storage} on failure. */
     public static SievedFile read(
             String name, InputStream content, Predicate<ByteString> wanted, BoltSieve.Storage storage)
             throws IOException {
@@ -42,7 +42,7 @@ public record SievedFile(SavedState state, ByteString sha256) {
         }
     }
 
-    /** Rows of other tables, and any that cannot be parsed, are kept. */
+    /** Returns true for the rows of wanted keys, rows of other tables, and rows that cannot be parsed. */
     private static boolean isNeeded(ByteBuffer key, ByteBuffer row, Predicate<ByteString> wanted) {
         if (key.limit() < REVISION_BYTES || key.limit() > REVISION_BYTES + 1 || key.get(Long.BYTES) != '_') {
             return true;

@@ -20,7 +20,10 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipException;
 import java.util.zip.ZipFile;
 
-/** Unpacks a snapshot that comes as gzip or zip, and names the other files that are mistaken for one. It goes by content. */
+/**
+ * Unpacks gzip and zip snapshots, and rejects files that are often mistaken for snapshots with a specific error.
+ * Detects the format by content, not by file name.
+ */
 final class SnapshotArchive {
 
     /** Eight times the largest database that etcd recommends. */
@@ -68,7 +71,7 @@ final class SnapshotArchive {
     }
 
     private static Path unzip(Path file, Path tempDir) throws IOException {
-        // Any bytes are a valid name in this charset.
+        // ISO-8859-1 decodes any bytes, so no entry name is rejected as malformed.
         try (ZipFile zip = new ZipFile(file.toFile(), ISO_8859_1)) {
             List<? extends ZipEntry> entries = zip.stream()
                     .filter(entry -> !entry.isDirectory()
@@ -79,7 +82,7 @@ final class SnapshotArchive {
                 throw new IOException(
                         file + " holds " + entries.size() + " files: unpack it, and give the snapshot among them");
             }
-            // ZipFile does not check this, and a database from a data directory has no hash of its own.
+            // ZipFile does not verify an entry's CRC, and a database from a data directory has no hash of its own.
             CheckedInputStream in = new CheckedInputStream(zip.getInputStream(entries.get(0)), new CRC32());
             Path copy = copy(file, in, tempDir);
             if (in.getChecksum().getValue() != entries.get(0).getCrc()) {

@@ -21,9 +21,8 @@ import java.security.MessageDigest;
 import java.util.Objects;
 import java.util.Set;
 
-/** Reads the {@link SnapshotInfo} of an engine view. */
 final class SnapshotInfoReader {
-    /** Rows of the meta table that change while nothing that a restore gives back does. */
+    /** The {@code meta} rows that the digest omits, because they change without changing any restorable data. */
     private static final Set<String> BOOKKEEPING =
             Set.of("consistent_index", "term", Restore.FINISHED_COMPACTION, LineageStore.ROW_KEY);
 
@@ -42,7 +41,7 @@ final class SnapshotInfoReader {
         return Objects.requireNonNullElse(view.get(Tables.META, key.getBytes(US_ASCII)), new byte[0]);
     }
 
-    /** Covers every row unless it is excluded, so that new kinds of state are backed up by default. */
+    /** Hashes all unversioned rows except bookkeeping, so that new kinds of state are backed up by default. */
     private static ByteString digest(ReadView view) throws StorageException {
         MessageDigest digest = PagePieces.sha256();
         for (Table table : Restore.UNVERSIONED_TABLES) {

@@ -25,8 +25,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts everything that a view shows into a database of etcd's, some rows at a time. Tables have etcd's names and rows
- * already; what etcd expects beside them is who takes part in consensus.
+ * Copies a view into a bbolt database in etcd's format, a few rows at a time. The tables already have etcd's names and
+ * row formats. The copy adds the {@code confState} row, in which etcd expects the Raft membership.
  *
  * <p>Source: etcd's {@code server/storage/schema}.
  */
@@ -35,7 +35,7 @@ final class StateCopy implements ValueTarget {
     private static final List<Table> BY_NAME =
             Tables.ALL.stream().sorted(Comparator.comparing(Table::name)).toList();
     private static final byte[] EMPTY = {};
-    /** Of a state without any change. */
+    /** The revision of a store that has never been written to. */
     private static final long FIRST_REVISION = 1;
 
     private static final byte[] CONSENSUS = "confState".getBytes(US_ASCII);
@@ -49,7 +49,7 @@ final class StateCopy implements ValueTarget {
     private @Nullable RowCursor cursor;
     private byte[] key = {};
 
-    /** {@code afterRevision}: of table key, only what came later is copied; of all others everything. */
+    /** Creates a copier for the {@code key} rows after {@code afterRevision}, and all rows of the other tables. */
     StateCopy(ReadView view, BoltWriter writer, long afterRevision) {
         this.view = view;
         this.writer = writer;
@@ -57,17 +57,16 @@ final class StateCopy implements ValueTarget {
         this.lastRevision = Math.max(FIRST_REVISION, afterRevision);
     }
 
-    /** The last revision that was copied. */
     long lastRevision() {
         return lastRevision;
     }
 
-    /** Of values, in all. */
+    /** Returns the total size of the values copied so far. */
     long copiedBytes() {
         return copiedBytes;
     }
 
-    /** Copies so many rows; returns whether there may be more. */
+    /** Copies up to {@code rows} rows. Returns false once all tables are copied. */
     boolean copy(int rows) throws StorageException, IOException {
         try {
             for (int i = 0; i < rows; i++) {
@@ -110,14 +109,14 @@ final class StateCopy implements ValueTarget {
         if (table.equals(Tables.META)) {
             copyMeta();
         } else {
-            // Only a scan without bounds is compared with the table's digest.
+            // A full copy must scan without bounds, since only such a scan is verified against the table's digest.
             boolean isKey = table.equals(Tables.KEY);
             cursor = view.scan(table, isKey && afterRevision > 0 ? Revision.key(afterRevision + 1, 0) : EMPTY, null);
         }
         return true;
     }
 
-    /** Some rows, of which one is not stored here, and others concern this engine alone. */
+    /** Copies the {@code meta} table, adding {@code confState} and omitting rows that are local to this backend. */
     private void copyMeta() throws StorageException, IOException {
         TreeMap<byte[], byte[]> rows = new TreeMap<>(Arrays::compareUnsigned);
         try (RowCursor meta = view.scan(Tables.META, EMPTY, null)) {
@@ -133,7 +132,7 @@ final class StateCopy implements ValueTarget {
         }
     }
 
-    /** As etcd encodes raft's ConfState. */
+    /** Encodes the membership as JSON, the way etcd stores Raft's ConfState. */
     private static String consensus(Membership membership) {
         return "{\"voters\":" + numbers(membership.voters())
                 + (membership.learners().isEmpty() ? "" : ",\"learners\":" + numbers(membership.learners()))
@@ -144,7 +143,6 @@ final class StateCopy implements ValueTarget {
         return ids.stream().map(Long::toUnsignedString).collect(Collectors.joining(",", "[", "]"));
     }
 
-    // ---- the value of the current row ----
 
     @Override
     public ByteBuffer room(int sizeBytes) {

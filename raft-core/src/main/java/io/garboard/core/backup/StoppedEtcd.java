@@ -16,17 +16,17 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 
 /**
- * The data directory of an etcd that does not run any more. Its database, {@code member/snap/db}, has what was applied when it was
- * last written; what is behind that is in the WAL alone. An etcd that is stopped by a signal writes it first.
+ * Reads the data directory of a stopped etcd. Its database, {@code member/snap/db}, has the entries applied up to its
+ * last commit; later entries are only in the WAL. On a graceful shutdown, etcd commits the database first.
  */
 public final class StoppedEtcd {
 
     /**
-     * What an import needs besides the database.
+     * The state from etcd's WAL that an import needs besides the database.
      *
-     * @param last the end of its log
-     * @param term the highest Raft term that it has seen
-     * @param commands encoded; they bring the database up to there
+     * @param last the position of the last entry in etcd's log
+     * @param term the highest Raft term that the etcd member has seen
+     * @param commands the encoded commands that bring the database up to {@code last}
      */
     public record Log(
             WalIdentity identity, List<ClusterMember> members, LogPosition last, long term, List<byte[]> commands) {}
@@ -34,16 +34,16 @@ public final class StoppedEtcd {
     private StoppedEtcd() {}
 
     /**
-     * The database, if it has everything.
+     * Returns the path of the database, after checking that it lacks no write that is in the WAL.
      *
-     * @throws IOException if it has not, if the etcd runs, or if there is none
+     * @throws IOException if the database is missing or lacks writes, or if etcd is running
      */
     static Path database(Path directory) throws IOException {
         Path database = databaseIn(directory);
         if (!Files.isRegularFile(database)) {
             throw new IOException(directory + " is neither an etcd data directory nor a snapshot file");
         }
-        // Shared, so that a read-only directory can be restored.
+        // Check that etcd is stopped. A shared lock also works in a read-only directory.
         lock(directory, true).close();
         try (BoltFile file = BoltFile.open(database)) {
             long applied = applied(file);
@@ -64,7 +64,7 @@ public final class StoppedEtcd {
         return directory.resolve("member").resolve("snap").resolve("db");
     }
 
-    /** Takes etcd's own lock on its newest WAL segment. Reading the WAL releases it, as with all POSIX locks. */
+    /** Takes etcd's lock on the newest WAL segment. Reading the WAL closes that file, which drops a POSIX lock. */
     public static Closeable lock(Path directory) throws IOException {
         return lock(directory, false);
     }
@@ -79,7 +79,7 @@ public final class StoppedEtcd {
         return segment;
     }
 
-    /** The database as it is, which may lack the end of the {@link #log}. */
+    /** Opens the database as it is. It may lack the last entries of the {@link #log}. */
     public static SavedState open(Path directory) throws IOException {
         return new SavedState(directory, BoltFile.open(databaseIn(directory)));
     }
@@ -94,7 +94,7 @@ public final class StoppedEtcd {
         }
     }
 
-    /** The ids in the WAL's header, which can be read while etcd runs. */
+    /** Returns the cluster and member ids from the WAL's header. Also works while etcd is running. */
     public static WalIdentity identity(Path directory) throws IOException {
         return new EtcdWal(directory).identity();
     }

@@ -9,13 +9,13 @@ import java.nio.channels.Channels;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Saves the engine of a member that is not running as a snapshot file. */
+/** Saves the backend of a stopped member as a snapshot file. */
 public final class StoppedMember {
     private static final int PIECE_BYTES = 1 << 20;
 
     private StoppedMember() {}
 
-    /** Writes the file, without an fsync. */
+    /** Writes {@code view} to a snapshot file, without an fsync. */
     public static void save(ReadView view, Path file) throws IOException, StorageException {
         long pages = copy(view, BoltWriter.measure());
         try (OutputStream out = Files.newOutputStream(file)) {
@@ -33,7 +33,7 @@ public final class StoppedMember {
     private static long copy(ReadView view, BoltWriter writer) throws IOException, StorageException {
         StateCopy rows = new StateCopy(view, writer, 0);
         while (rows.copy(Integer.MAX_VALUE)) {
-            // To the last row.
+            // Continue until all rows are copied.
         }
         return writer.finish();
     }

@@ -10,9 +10,9 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
 /**
- * Which rows of a chain its last compaction has left. They are found in a pass of their own, so that a restore only appends: writing
- * the others and deleting them again costs a random read and write for each. The compacted revision's own rows stay, for the
- * restored member to finish. Confined to one thread.
+ * Finds the rows of a backup chain that survive its last compaction. This is a separate pass so that a restore only
+ * appends: writing and then deleting a compacted row costs a random read and write. The rows at the compaction revision
+ * itself are kept, for the restored member to compact. Confined to one thread.
  */
 public final class SurvivingRows implements Closeable {
 
@@ -21,13 +21,13 @@ public final class SurvivingRows implements Closeable {
     private final KeyValueRow fields = new KeyValueRow();
     private long lastRevision;
 
-    /** {@code work} is a directory for a file of about 64 bytes for each live key. */
+    /** Creates an empty set, backed by a temporary file in {@code work} of about 64 bytes per live key. */
     public SurvivingRows(long compactRevision, Path work) throws IOException {
         this.compactRevision = compactRevision;
         this.latest = new LatestRows(work);
     }
 
-    /** Takes the chain's next part. Those that begin at or after the compaction need not be given. */
+    /** Scans the chain's next file. Files that begin at or after the compaction revision may be skipped. */
     public void add(SavedState part) throws IOException {
         long before = lastRevision;
         part.database().read(Tables.KEY.name(), (rowKey, row) -> {

@@ -16,11 +16,13 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Chooses the rows of the tables that have no revisions, for a restore. They are known exactly only at the end of each
- * file, so a target revision inside a file needs rules.
+ * Chooses the rows of the tables without revisions, for a restore. These are known only as of the end of each backup
+ * file. For a target revision inside a file, they come from the previous file, with two exceptions. Users and roles
+ * come from the target's file if auth was enabled within it. Leases are the union of both files, plus any that a live
+ * key refers to.
  */
 final class UnversionedRows {
-    /** For a lease that was granted and ended within one change file, so that its real TTL is in no backup. */
+    /** The TTL for a lease that was granted and revoked within one change file, so that no backup has its real TTL. */
     private static final long UNKNOWN_LEASE_TTL_SECONDS = 5;
 
     private static final List<Table> AUTH_TABLES = List.of(Tables.AUTH, Tables.AUTH_USERS, Tables.AUTH_ROLES);
@@ -32,10 +34,10 @@ final class UnversionedRows {
     private final long revision;
 
     /**
-     * Rules for one target revision.
+     * Creates the rules for one target revision.
      *
-     * @param before the last file that does not go beyond it
-     * @param after the file that contains it; {@code before} if that ends there
+     * @param before the last file that ends at or before the revision
+     * @param after the file that contains the revision; {@code before} if no later file was read
      */
     UnversionedRows(SavedState before, SavedState after, long revision) {
         this.before = before;
@@ -62,7 +64,7 @@ final class UnversionedRows {
         return rows;
     }
 
-    /** What the operator must know if users or roles changed on an unknown side of the revision. */
+    /** Returns a warning if users or roles changed, and it is unknown whether before or after the target revision. */
     Optional<String> warning() throws IOException {
         for (Table table : AUTH_TABLES) {
             if (!before.rows(table).equals(after.rows(table))) {
@@ -74,13 +76,13 @@ final class UnversionedRows {
         return Optional.empty();
     }
 
-    /** In doubt the restored cluster is closed, not open to anybody. */
+    /** Returns whether auth was enabled between the two files. To be safe, the restore then enables it too. */
     private boolean isAuthBeingEnabled() throws IOException {
         return !TRUE.equals(before.rows(Tables.AUTH).get(AUTH_ENABLED))
                 && TRUE.equals(after.rows(Tables.AUTH).get(AUTH_ENABLED));
     }
 
-    /** The leases of the keys in the partial file that are alive at the revision. */
+    /** Returns the lease ids of the keys in {@link #after} that are live at the target revision. */
     private Collection<Long> attachedLeases() throws IOException {
         Map<ByteString, Long> leases = new HashMap<>();
         KeyValueRow fields = new KeyValueRow();

@@ -8,7 +8,10 @@ import org.jspecify.annotations.Nullable;
 /** A directory for a restore's temporary files, on a volume that the restore must not fill. Thread-safe. */
 public final class Workspace {
 
-    /** More than is written between two checks. A backend may report a disk that is really full as an I/O error. */
+    /**
+     * The default reserve. It exceeds what is written between two checks, because a backend may report a completely
+     * full disk as a plain I/O error.
+     */
     private static final long MARGIN_BYTES = 32L << 20;
 
     private static final long CHECK_EVERY_BYTES = 1 << 20;
@@ -17,7 +20,7 @@ public final class Workspace {
     private final long reserveBytes;
     private final AtomicLong uncheckedBytes = new AtomicLong();
 
-    /** The fault is this machine's, so another backup file would not help. */
+    /** Thrown when the local volume lacks space, so retrying with another backup file would not help. */
     public static final class NoSpaceException extends IOException {
         private static final long serialVersionUID = 1;
 
@@ -39,7 +42,7 @@ public final class Workspace {
         return directory;
     }
 
-    /** Call it before writing so many bytes to the volume. */
+    /** Accounts for a write, and checks the free space once per MiB. Call before writing the bytes. */
     public void claim(long bytes) throws IOException {
         if (uncheckedBytes.addAndGet(bytes) >= CHECK_EVERY_BYTES) {
             uncheckedBytes.set(0);
@@ -47,9 +50,9 @@ public final class Workspace {
         }
     }
 
-    /** Fails unless so many more bytes leave the reserve free. */
+    /** Throws {@link NoSpaceException} if writing {@code bytes} more would leave less than the reserve free. */
     public void require(long bytes) throws IOException {
-        // Files.getFileStore reads the mount table each time.
+        // Avoids Files.getFileStore, which reads the mount table on every call.
         long free = directory.toFile().getUsableSpace();
         if (free - bytes < reserveBytes) {
             throw new NoSpaceException(

@@ -1,6 +1,4 @@
-/**
- * The state in etcd's own file format: what a client saves, and what a member is made of again.
- */
+/** Snapshots in etcd's file format: streaming them to clients, restoring them, and importing etcd's data. */
 @NullMarked
 package io.garboard.core.backup;
 

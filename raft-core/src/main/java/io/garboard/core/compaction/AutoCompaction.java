@@ -4,30 +4,29 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 
 /**
- * Decides when to compact and up to where; its caller proposes the compaction. Confined to the thread that ticks it.
+ * Decides when to compact and at which revision; the caller proposes the compaction. Confined to one thread.
  *
  * <p>Source: etcd's {@code server/etcdserver/api/v3compactor}.
  */
 public interface AutoCompaction {
 
-    /** Nothing to compact now. */
+    /** Returned by {@link #tick} when no compaction is due. */
     long NONE = 0;
 
-    /** How often {@link #tick} wants to be called. */
+    /** Returns the interval at which to call {@link #tick}. */
     Duration interval();
 
     /**
-     * Takes note of the current revision.
+     * Samples the current revision, and decides whether a compaction is due.
      *
-     * @param nowNanos monotonic
+     * @param nowNanos the time on a monotonic clock
      * @return the revision to compact at, or {@link #NONE}
      */
     long tick(long nowNanos, long currentRevision);
 
-    /** What became of the last proposal: done (or already compacted by a client), or failed and to be tried again. */
+    /** Reports the last compaction's outcome: true if it succeeded or was already done, false to have it retried. */
     void finished(boolean done);
 
-    /** No automatic compaction. */
     static AutoCompaction off() {
         return new AutoCompaction() {
             @Override
@@ -46,11 +45,10 @@ public interface AutoCompaction {
     }
 
     /**
-     * Keeps the history of a period: notes the revision ten times in each compaction interval and, once the period has
-     * passed, compacts at the oldest note.
+     * Retains the history of a fixed period. Samples the revision ten times per compaction interval and, once the
+     * period has passed, compacts at the oldest sample.
      *
-     * <p>The compaction interval is the period itself, at most an hour. A failed compaction is tried again at the next
-     * note.
+     * <p>The compaction interval is the period, but at most an hour. A failed compaction is retried at the next sample.
      */
     final class Periodic implements AutoCompaction {
 
@@ -69,11 +67,7 @@ public interface AutoCompaction {
         private long proposed;
         private long waitNanos;
 
-        /**
-         * Starts with nothing noted.
-         *
-         * @param period how much history stays readable, at least a millisecond
-         */
+        /** Creates a policy that keeps the history of {@code period} readable. The period must be at least 1 ms. */
         public Periodic(Duration period) {
             if (period.toMillis() < 1) {
                 throw new IllegalArgumentException("compaction period: " + period + " (expected: >= 1ms)");
@@ -123,7 +117,7 @@ public interface AutoCompaction {
         }
     }
 
-    /** Keeps a fixed number of revisions: every five minutes, compacts what is older. */
+    /** Retains a fixed number of revisions, and compacts older ones every five minutes. */
     final class Revision implements AutoCompaction {
 
         private static final Duration INTERVAL = Duration.ofMinutes(5);
@@ -132,11 +126,7 @@ public interface AutoCompaction {
         private long last;
         private long proposed;
 
-        /**
-         * Starts with nothing compacted.
-         *
-         * @param retainedRevisions how many revisions stay readable, at least 1
-         */
+        /** Creates a policy that keeps the last {@code retainedRevisions} readable, which must be at least 1. */
         public Revision(long retainedRevisions) {
             if (retainedRevisions < 1) {
                 throw new IllegalArgumentException("retained revisions: " + retainedRevisions + " (expected: >= 1)");

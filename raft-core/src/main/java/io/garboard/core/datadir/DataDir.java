@@ -18,9 +18,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a member's files are. Any thread.
+ * Locates a member's files. Thread-safe.
  *
- * @param wal inside {@code root}, unless {@code --wal-dir} is given
+ * @param wal the WAL directory, which is inside {@code root} unless {@code --wal-dir} is given
  */
 public record DataDir(Disk disk, Path root, Path wal) {
 
@@ -47,7 +47,7 @@ public record DataDir(Disk disk, Path root, Path wal) {
         return !wal.equals(path(Name.MEMBER).resolve(Name.WAL.text()));
     }
 
-    /** The place of one of a member's directories in the member that is being staged. */
+    /** Returns the path at which a restore or import builds one of the member's directories before it commits. */
     public Path staged(Name part) {
         return part == Name.WAL && hasOwnWalDirectory()
                 ? wal
@@ -66,7 +66,7 @@ public record DataDir(Disk disk, Path root, Path wal) {
         return beside(name).contains(name.text());
     }
 
-    /** Whether the directory holds anything, complete or not. */
+    /** Returns whether the directory contains any file other than {@code lost+found}. */
     public boolean isUsed(Name directory) throws IOException {
         return disk.list(path(directory)).stream().anyMatch(file -> !file.equals("lost+found"));
     }
@@ -113,7 +113,7 @@ public record DataDir(Disk disk, Path root, Path wal) {
         return WriteAheadLog.exists(disk, wal);
     }
 
-    /** The WAL's segments and marker files. A {@code --wal-dir} may hold other files too, also of similar names. */
+    /** Lists the WAL's segments, lock and markers. Skips unrelated files in a {@code --wal-dir}, even similar ones. */
     public List<String> walFiles() throws IOException {
         List<String> files = new ArrayList<>();
         for (String name : new TreeSet<>(disk.list(wal))) {
@@ -134,21 +134,21 @@ public record DataDir(Disk disk, Path root, Path wal) {
         }
     }
 
-    /** Whether there is a WAL or an engine, usable or not. */
+    /** Returns whether there is a WAL or a backend, usable or not. */
     public boolean hasData() throws IOException {
         return hasWal() || isUsed(Name.STORAGE);
     }
 
     /**
-     * The place of a kept copy, which is a data directory of its own. A {@code --wal-dir} may be on another file system, so its
-     * files stay inside it.
+     * Returns the location of a {@link KeptCopy}, which is a data directory of its own. A {@code --wal-dir} may be on
+     * another file system, so the copy's WAL stays in a subdirectory of it.
      */
     public DataDir copy(int number) {
         String name = Name.SET_ASIDE.text() + (number == 1 ? "" : "-" + number);
         return of(disk, path(Name.MEMBER).resolve(name), hasOwnWalDirectory() ? wal.resolve(name) : null);
     }
 
-    /** The numbers that are taken, also by copies that are empty. */
+    /** Returns the numbers of all {@code set-aside} directories, including empty ones. */
     NavigableSet<Integer> copyNumbers() throws IOException {
         NavigableSet<Integer> numbers = new TreeSet<>();
         for (Path directory : List.of(path(Name.MEMBER), wal)) {
@@ -162,7 +162,7 @@ public record DataDir(Disk disk, Path root, Path wal) {
         return numbers;
     }
 
-    /** The numbers that the markers with this prefix end with. */
+    /** Returns the numeric suffixes of the marker files with this prefix. */
     List<Integer> numbers(Name prefix) throws IOException {
         return suffixes(prefix).stream()
                 .filter(suffix -> suffix.matches("\\d{1,9}"))
@@ -170,7 +170,7 @@ public record DataDir(Disk disk, Path root, Path wal) {
                 .toList();
     }
 
-    /** The data that was set aside, oldest first. */
+    /** Returns the kept copies that contain data, oldest first. */
     public List<KeptCopy> copies() throws IOException {
         List<Integer> temporary = numbers(Name.REPAIRS);
         List<KeptCopy> copies = new ArrayList<>();
@@ -192,7 +192,7 @@ public record DataDir(Disk disk, Path root, Path wal) {
                 .toList();
     }
 
-    /** The newest copy has the highest number, also if an older one was deleted. */
+    /** Returns where the next import keeps etcd's files, numbered above all existing copies to preserve the order. */
     Path nextEtcdCopy() throws IOException {
         int number = 1
                 + suffixes(Name.BEFORE_IMPORT).stream()
@@ -202,7 +202,7 @@ public record DataDir(Disk disk, Path root, Path wal) {
         return root.resolve(Name.BEFORE_IMPORT.text() + (number == 1 ? "" : "-" + number));
     }
 
-    /** The first copy has no suffix. One that an operator has renamed counts as 0. */
+    /** Parses the number of a copy of etcd's files: 1 without a suffix, and 0 if an operator has renamed it. */
     private static int importNumber(String suffix) {
         if (suffix.isEmpty()) {
             return 1;

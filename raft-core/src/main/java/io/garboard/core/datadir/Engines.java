@@ -12,14 +12,14 @@ import io.garboard.spi.storage.Table;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** Opens the storage engines of one backend. */
+/** Opens instances of one type of backend. */
 @FunctionalInterface
 public interface Engines {
 
-    /** Creates the directory and an empty engine if there is none. */
+    /** Opens the backend in {@code directory}, creating the directory and an empty backend if necessary. */
     StateMachineStorage open(Path directory) throws StorageException;
 
-    /** A backend's engines, with row checksums and table digests. */
+    /** Wraps a factory so that the backends it opens verify row checksums and table digests. */
     static Engines verified(Disk disk, Engines backend) {
         return directory -> {
             boolean isNew;
@@ -37,7 +37,7 @@ public interface Engines {
         };
     }
 
-    /** Rows that come from outside the directory may be the live member's. */
+    /** Rejects a new backend that has rows: they come from outside its directory, and may be the live member's. */
     private static void requireEmpty(StateMachineStorage engine, Path directory) throws StorageException {
         try (ReadView view = engine.openReadView()) {
             for (Table table : Tables.ALL) {

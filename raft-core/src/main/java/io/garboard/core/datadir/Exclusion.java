@@ -6,8 +6,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A reason why a member must never take part again under its id. It is recorded beside the WAL before the member exits,
- * because the peer that supplied the evidence may be down at the next start.
+ * A reason why a member must never rejoin its cluster under its id. The reason is recorded in the WAL directory before
+ * the member exits, because the peer that supplied the evidence may be down at the next start.
  */
 public enum Exclusion {
     LOST_DATA(
@@ -33,7 +33,7 @@ public enum Exclusion {
         this.finding = finding;
     }
 
-    /** An earlier run has excluded this member. */
+    /** Thrown at startup if an earlier run recorded that this member must not rejoin its cluster. */
     public static final class ExcludedException extends IOException {
         private static final long serialVersionUID = 1L;
 
@@ -42,7 +42,7 @@ public enum Exclusion {
         }
     }
 
-    /** A failure is only logged: the member is about to exit in any case. */
+    /** Writes this exclusion's marker file. A failure is only logged, since the member is about to exit anyway. */
     public void record(Markers.Wal markers, long memberId) {
         try {
             markers.exclude(this, memberId);

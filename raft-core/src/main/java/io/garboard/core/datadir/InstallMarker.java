@@ -12,12 +12,15 @@ import java.util.Arrays;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/** The file {@code INSTALL}: the engine built from the snapshot at this position is complete, and may be ahead of the WAL. */
+/**
+ * The {@code INSTALL} file. It records that the backend built from a received snapshot is complete, and the snapshot's
+ * log position, which may be ahead of the WAL.
+ */
 public final class InstallMarker {
 
     private static final byte[] MAGIC = "GARBINST".getBytes(US_ASCII);
 
-    /** Magic, index, term, and the CRC32C of these. */
+    /** The file's size: magic, index, term, and their CRC32C. */
     private static final int BYTES = MAGIC.length + 2 * Long.BYTES + Integer.BYTES;
 
     private InstallMarker() {}
@@ -35,7 +38,7 @@ public final class InstallMarker {
         dir.disk().forceDirectory(dir.path(Name.SNAP));
     }
 
-    /** Null if there is no marker. */
+    /** Returns the snapshot's log position, or null if there is no marker. */
     public static @Nullable AppliedPosition read(DataDir dir) throws IOException {
         if (!dir.has(Name.INSTALL)) {
             return null;

@@ -5,18 +5,18 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * Data that was set aside.
+ * Data that a member has taken out of use and moved to a {@code set-aside} directory, instead of deleting it.
  *
- * @param temporary whether it is deleted once the repair that made it is complete. Otherwise only an operator deletes it
+ * @param temporary whether the copy is deleted when the repair that made it completes, rather than by an operator
  */
 public record KeptCopy(int number, DataDir dir, boolean hasEngine, boolean hasWal, boolean temporary) {
 
-    /** The one or two directories that hold it. */
+    /** Returns the copy's root directory, and its WAL directory if that is separate. */
     public List<Path> directories() {
         return dir.hasOwnWalDirectory() ? List.of(dir.root(), dir.wal()) : List.of(dir.root());
     }
 
-    /** Where it is, for how long, and how to get data out of it. */
+    /** Returns a message that tells the operator where the copy is, how long it is kept, and how to read it. */
     public String describe() {
         String where = directories().stream().map(Path::toString).collect(Collectors.joining(" and "))
                 + (temporary ? " is kept until the repair is complete. " : " is kept until you delete it. ");

@@ -17,12 +17,12 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and writes a member's marker files, and is the only class that knows what their names encode. {@link Swap} keeps those of its
- * own operations. Every change is durable when it returns. Any thread.
+ * Reads and writes a member's marker files, and is the only class that knows what their names encode. {@link Swap}
+ * manages the markers of its own operations. Every change is durable on return. Thread-safe.
  */
 public record Markers(DataDir dir) {
 
-    /** A marker that is either there or not. */
+    /** A marker file whose only information is whether it exists. */
     public enum Flag {
         LOCK(Name.LOCK),
         NEW_HISTORY(Name.NEW_HISTORY),
@@ -55,12 +55,12 @@ public record Markers(DataDir dir) {
         return new Wal(dir.disk(), dir.wal());
     }
 
-    /** Sets {@link Flag#NEW_HISTORY} of the member that is being staged. */
+    /** Sets or clears {@link Flag#NEW_HISTORY} in the member directory that a restore or import is building. */
     public void setStagedIsNewHistory(boolean on) throws IOException {
         Wal.set(new MarkerFiles(dir.disk(), dir.path(Name.UNFINISHED)), Name.NEW_HISTORY, on);
     }
 
-    /** The one-time settings that this data has behind it. */
+    /** Returns the one-time settings, such as a restore, that were already carried out, rejected or tried. */
     public List<String> decisions() throws IOException {
         return dir.suffixes(Name.DECIDED);
     }
@@ -69,7 +69,10 @@ public record Markers(DataDir dir) {
         dir.add(Name.DECIDED, decision);
     }
 
-    /** The peer URLs of the members that have called; an empty list for one whose URLs were too long for a name. */
+    /**
+     * Returns the peer URLs of each member that contacted this one while it had no data. A member's list is empty if
+     * its URLs were too long for a file name.
+     */
     public List<List<String>> callers() throws IOException {
         return dir.suffixes(Name.CALLER).stream()
                 .map(name -> name.isEmpty()
@@ -87,7 +90,7 @@ public record Markers(DataDir dir) {
         dir.removeAll(Name.CALLER);
     }
 
-    /** Whether the restored backend is complete, and has this id. */
+    /** Returns whether a restore has completely staged the state with this id. */
     public boolean isStaged(String id) throws IOException {
         return dir.suffixes(Name.STAGED).contains(id);
     }
@@ -100,7 +103,7 @@ public record Markers(DataDir dir) {
         dir.removeAll(Name.STAGED);
     }
 
-    /** The values of the restore settings that the member has stopped for. */
+    /** Returns the restore settings for which the member has stopped, in order to switch to the restored data. */
     public List<String> switches() throws IOException {
         return dir.suffixes(Name.SWITCHING);
     }
@@ -110,7 +113,7 @@ public record Markers(DataDir dir) {
         dir.disk().forceDirectory(dir.path(Name.MEMBER));
     }
 
-    /** Whether a kept copy has a WAL that ended before its backend. */
+    /** Returns whether a kept copy has a WAL that ended before its backend's applied index, so writes may be lost. */
     public boolean keepsOutrunWal() throws IOException {
         for (KeptCopy copy : dir.copies()) {
             if (copy.dir().has(Name.OUTRUN)) {
@@ -120,12 +123,12 @@ public record Markers(DataDir dir) {
         return false;
     }
 
-    /** Whether a kept copy waits for a repair to complete. */
+    /** Returns whether a repair is in progress that will delete a kept copy when it completes. */
     public boolean hasRepairs() throws IOException {
         return !dir.suffixes(Name.REPAIRS).isEmpty();
     }
 
-    /** The copies of the repairs in progress then stay for good. */
+    /** Deletes the repair markers, which makes the temporary copies of unfinished repairs permanent. */
     public void clearRepairs() throws IOException {
         dir.removeAll(Name.REPAIRS);
     }
@@ -134,13 +137,16 @@ public record Markers(DataDir dir) {
         dir.remove(Name.MEMBERS);
     }
 
-    /** The markers in a WAL directory, which move with it. */
+    /** The marker files in a WAL directory, which are moved together with the WAL. */
     public record Wal(Disk disk, Path directory) {
 
         private static final Pattern DECIMALS = Pattern.compile("(\\d{1,18})-(\\d{1,18})");
         private static final Pattern IDS = Pattern.compile("([0-9a-f]{1,16})-([0-9a-f]{1,16})");
 
-        /** The WAL's entries up to {@code index} include the one that made the encryption state's {@code version}. */
+        /**
+         * A completed purge of overwritten values: it covers the encryption state's {@code version}, which was set by a
+         * log entry at or before {@code index}.
+         */
         public record Purged(long version, long index) {}
 
         private MarkerFiles files() {
@@ -155,7 +161,7 @@ public record Markers(DataDir dir) {
             }
         }
 
-        /** Null unless an earlier run has excluded the member. */
+        /** Returns why an earlier run barred the member from rejoining its cluster, or null if none did. */
         public @Nullable Exclusion exclusion(long memberId) throws IOException {
             for (Exclusion exclusion : Exclusion.values()) {
                 if (files().contains(exclusion.fileName(memberId))) {
@@ -173,12 +179,12 @@ public record Markers(DataDir dir) {
             files().remove(exclusion.fileName(memberId));
         }
 
-        /** Whether another cluster has claimed the member, whatever its id. */
+        /** Returns whether {@link Exclusion#CLAIMED} is recorded for any member id. */
         public boolean isClaimed() throws IOException {
             return !files().suffixes(Name.CLAIMED.text()).isEmpty();
         }
 
-        /** The member had no keys when it was claimed. */
+        /** Records that the member had no keys when another cluster claimed it; see {@link Exclusion#CLAIMED}. */
         public void setUnused() throws IOException {
             set(files(), Name.UNUSED, true);
         }
@@ -191,7 +197,10 @@ public record Markers(DataDir dir) {
             set(files(), Name.FOUNDED_ALONE, on);
         }
 
-        /** Identify the member that has last started here with {@code --force-new-cluster}; none if the last start lacked the flag. */
+        /**
+         * Returns the hashes that identify the member that last started here with {@code --force-new-cluster}. The list
+         * is empty if the last start lacked the flag.
+         */
         public List<String> forcedBy() throws IOException {
             return files().suffixes(Name.FORCED.text());
         }
@@ -208,7 +217,7 @@ public record Markers(DataDir dir) {
             }
         }
 
-        /** The random id that the WAL shares with its engine; none before its first start. */
+        /** Returns the random id that pairs the WAL with its backend, or an empty list before the first start. */
         public List<String> ids() throws IOException {
             return files().suffixes(Name.WAL_ID.text());
         }
@@ -217,7 +226,7 @@ public record Markers(DataDir dir) {
             files().add(Name.WAL_ID.text() + id);
         }
 
-        /** A copy of what the segment headers say, for when none of them is readable; null if it is not recorded. */
+        /** Returns the recorded cluster and member ids, or null. They are a fallback for unreadable segment headers. */
         public @Nullable WalIdentity owner() throws IOException {
             Matcher ids = IDS.matcher(String.join(" ", files().suffixes(Name.OWNER.text())));
             return ids.matches()
@@ -226,7 +235,7 @@ public record Markers(DataDir dir) {
                     : null;
         }
 
-        /** Does nothing if one is recorded. */
+        /** Records the WAL's cluster and member ids, unless some are already recorded. */
         public void setOwner(WalIdentity owner) throws IOException {
             if (files().suffixes(Name.OWNER.text()).isEmpty()) {
                 files().add(Name.OWNER.text() + Long.toHexString(owner.clusterId()) + "-"
@@ -234,7 +243,7 @@ public record Markers(DataDir dir) {
             }
         }
 
-        /** The members that are known to have run. */
+        /** Returns the ids of the members that are known to have started at least once. */
         public List<Long> started() throws IOException {
             return files().suffixes(Name.STARTED.text()).stream()
                     .filter(id -> id.matches("[0-9a-f]{1,16}"))
@@ -256,7 +265,7 @@ public record Markers(DataDir dir) {
             files().add(Name.ORIGIN.text() + origin);
         }
 
-        /** Where etcd's log ended; null unless the member has taken part in an import. */
+        /** Returns the position at which the imported etcd log ended, or null if the member took part in no import. */
         public @Nullable LogPosition imported() throws IOException {
             Matcher parts = DECIMALS.matcher(String.join(" ", files().suffixes(Name.IMPORTED_AT.text())));
             return parts.matches()
@@ -268,7 +277,7 @@ public record Markers(DataDir dir) {
             files().add(Name.IMPORTED_AT.text() + position.term() + "-" + position.index());
         }
 
-        /** Zeros if nothing was purged. */
+        /** Returns the last recorded purge of overwritten values, or version and index 0 if there was none. */
         public Purged purged() throws IOException {
             return files().suffixes(Name.PURGED.text()).stream()
                     .map(DECIMALS::matcher)
@@ -282,7 +291,7 @@ public record Markers(DataDir dir) {
             files().add(Name.PURGED.text() + purged.version + "-" + purged.index);
         }
 
-        /** For a directory in which a new WAL begins. Exclusions stay. */
+        /** Deletes the markers that describe the previous WAL, before a new one is created here. Keeps exclusions. */
         public void clearHistory() throws IOException {
             for (Name prefix :
                     List.of(Name.WAL_ID, Name.OWNER, Name.PURGED, Name.STARTED, Name.ORIGIN, Name.IMPORTED_AT)) {

@@ -6,8 +6,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Every name in a data directory. They are part of the data format: add, and never rename. A name that ends with a dash is a
- * prefix. ADR 0044 says what each means.
+ * Every file and directory name in a data directory. The names are part of the data format: add new ones, but never
+ * change one. A name that ends with a dash is a prefix. ADR 0044 explains each.
  */
 public enum Name {
     MEMBER(null, "member"),
@@ -76,7 +76,7 @@ public enum Name {
         this.text = text;
     }
 
-    /** Null at the top of the data directory. */
+    /** Returns the containing directory, or null for a name at the top of the data directory. */
     @Nullable
     Name parent() {
         return parent;

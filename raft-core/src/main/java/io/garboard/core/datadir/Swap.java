@@ -15,20 +15,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replaces a member's data. New data is built beside the old, which is then renamed away, and the new renamed into its place. A
- * rename never overwrites data. After a crash, {@link #interrupted} names what {@link #finish} has to do.
+ * Replaces a member's data. The new data is built beside the old; then the old is renamed away, and the new is renamed
+ * into place. A rename never overwrites data. After a crash, {@link #interrupted} returns the operation to
+ * {@link #finish}.
  *
- * <p>Old data is deleted only if the new is durable and holds all of it: after a conversion, a snapshot of the same log, or a
- * completed repair. Everything else becomes a {@link KeptCopy}.
+ * <p>Old data is deleted only if the new data is durable and contains all of it: after a backend conversion, a snapshot
+ * of the same log, or a completed repair. All other old data becomes a {@link KeptCopy}.
  *
- * <p>Engines must be closed while they are moved.
+ * <p>Backends must be closed while they are moved.
  */
 public record Swap(DataDir dir) {
 
     private static final Logger LOG = LoggerFactory.getLogger(Swap.class);
     private static final int COPY_BYTES = 1 << 16;
 
-    /** A copy must leave room for the next WAL segment. */
+    /** The disk space that a copy of the WAL must leave free, for the next WAL segment. */
     private static final long SPARE_BYTES = 64L << 20;
 
     /** An operation that a crash has interrupted. */
@@ -36,14 +37,14 @@ public record Swap(DataDir dir) {
         IMPORT,
         SETTING_ASIDE,
         PUT_BACK,
-        /** The member had not started on its new data. */
+        /** New data was being created, and the member had not started on it yet. */
         NEW_DATA,
         CONVERSION,
         SNAPSHOT,
         QUARANTINE
     }
 
-    /** The first operation to finish; null if there is none. Only reads. */
+    /** Returns the first interrupted operation to finish, or null if there is none. Changes nothing on disk. */
     public @Nullable Interrupted interrupted() throws IOException {
         if (dir.has(Name.IMPORTING)) {
             return Interrupted.IMPORT;
@@ -77,7 +78,7 @@ public record Swap(DataDir dir) {
 
     // ---- a staged replacement ----
 
-    /** The second rename commits. */
+    /** Renames {@code live} to {@code old}, then {@code staged} to {@code live}. The second rename commits. */
     private void exchange(Name live, Path staged, Name old) throws IOException {
         if (dir.isUsed(live)) {
             move(dir.path(live), dir.path(old));
@@ -85,24 +86,24 @@ public record Swap(DataDir dir) {
         move(staged, dir.path(live));
     }
 
-    /** Puts a restored member in its place, where there is none. */
+    /** Renames a restored member's directory into place. There must be no member there yet. */
     public void commitMember() throws IOException {
         dir.disk().forceDirectory(dir.path(Name.UNFINISHED));
         move(dir.path(Name.UNFINISHED), dir.path(Name.MEMBER));
     }
 
-    /** Puts a restored engine in its place, after {@link #setAside}. */
+    /** Renames a restored backend into place. Call after {@link #setAside}. */
     public void commitEngine(Path staged) throws IOException {
         move(staged, dir.path(Name.STORAGE));
     }
 
-    /** Puts the imported member in the place of etcd's, which is kept. */
+    /** Replaces etcd's member directory with the imported one, and keeps etcd's under another name. */
     public void commitImport() throws IOException {
         new MarkerFiles(dir.disk(), dir.path(Name.UNFINISHED)).add(Name.IMPORTED.text());
         try {
             exchange(Name.MEMBER, dir.path(Name.UNFINISHED), Name.IMPORTING);
         } finally {
-            // Also after an error: an etcd that found no member here would start empty.
+            // Finish or undo even after an error: an etcd that found no member directory would start empty.
             if (dir.has(Name.IMPORTING)) {
                 finishImport();
             }
@@ -113,7 +114,7 @@ public record Swap(DataDir dir) {
         move(dir.path(Name.IMPORTING), dir.has(Name.MEMBER) ? dir.nextEtcdCopy() : dir.path(Name.MEMBER));
     }
 
-    /** Puts the verified copy in another backend in the engine's place. */
+    /** Replaces the backend with its verified conversion to another backend type, and deletes the original. */
     public void commitConversion() throws IOException {
         exchange(Name.STORAGE, dir.path(Name.CONVERTED), Name.REPLACED);
         finishConversion();
@@ -127,13 +128,13 @@ public record Swap(DataDir dir) {
         delete(Name.REPLACED);
     }
 
-    /** Puts the engine that was built from a snapshot in the engine's place. The marker commits. */
+    /** Replaces the backend with the one built from a snapshot. Writing the INSTALL marker is the commit point. */
     public void commitSnapshot(AppliedPosition position) throws IOException {
         InstallMarker.write(dir, position);
         exchange(Name.STORAGE, dir.path(Name.NEXT), Name.PREVIOUS);
     }
 
-    /** The WAL begins after the snapshot. */
+    /** Deletes the previous backend and the INSTALL marker. Call once the WAL is reset to follow the snapshot. */
     public void snapshotIsInWal() throws IOException {
         delete(Name.PREVIOUS);
         dir.remove(Name.INSTALL);
@@ -146,7 +147,7 @@ public record Swap(DataDir dir) {
                 exchange(Name.STORAGE, dir.path(Name.NEXT), Name.PREVIOUS);
             }
         } else if (dir.isUsed(Name.PREVIOUS) && dir.has(Name.REBUILD)) {
-            // Earlier releases quarantine an engine here, without its WAL.
+            // Earlier releases quarantined a corrupt backend under this name, without its WAL.
             move(dir.path(Name.PREVIOUS), newCopy(true).path(Name.STORAGE));
         } else if (dir.isUsed(Name.PREVIOUS) && !dir.isUsed(Name.STORAGE)) {
             move(dir.path(Name.PREVIOUS), dir.path(Name.STORAGE));
@@ -157,13 +158,13 @@ public record Swap(DataDir dir) {
 
     // ---- a repair ----
 
-    /** Sets the corrupt engine aside with a copy of its WAL, which the rebuild is going to truncate. */
+    /** Sets the corrupt backend aside with a copy of its WAL, which the rebuild is going to truncate. */
     public void quarantine() throws IOException {
         dir.add(Name.CORRUPT);
         DataDir copy = copyWal(true);
         try {
             copy.add(Name.CORRUPT);
-            // The member may vote again meanwhile, so this WAL must never rejoin its cluster.
+            // The member may vote again after this copy is made, so the copy must never rejoin the cluster.
             for (String owner : dir.suffixes(Name.OWNER)) {
                 copy.add(Name.DIVERGED, owner.substring(owner.indexOf('-') + 1));
             }
@@ -183,13 +184,9 @@ public record Swap(DataDir dir) {
         dir.remove(Name.CORRUPT);
     }
 
-    /**
-     * Keeps a copy of the WAL.
-     *
-     * @param temporary whether {@link #repaired} deletes it
-     */
+    /** Copies the WAL into a new {@link KeptCopy}. If {@code temporary}, {@link #repaired} deletes the copy. */
     public DataDir copyWal(boolean temporary) throws IOException {
-        // Closing a descriptor of the lock file would release the lock.
+        // Skip the lock file: closing any descriptor of it would release the lock.
         List<String> files = dir.walFiles().stream()
                 .filter(name -> !name.equals(Name.WAL_LOCK.text()))
                 .toList();
@@ -216,7 +213,7 @@ public record Swap(DataDir dir) {
         return copy;
     }
 
-    /** Deletes a copy of the WAL whose original is intact. Otherwise every attempt during a fault would leave one. */
+    /** Deletes a failed attempt's copy, unless the backend has moved into it. Otherwise each retry would leave one. */
     private IOException abandon(DataDir copy, IOException failure) {
         try {
             if (!copy.isUsed(Name.STORAGE)) {
@@ -239,7 +236,7 @@ public record Swap(DataDir dir) {
         }
     }
 
-    /** The member's durable state has everything again that the repair had taken out of use. */
+    /** Ends a repair, and deletes its temporary copies. Call once the durable state has all their data again. */
     public void repaired() throws IOException {
         dir.remove(Name.REBUILD);
         for (int number : dir.numbers(Name.REPAIRS)) {
@@ -249,7 +246,7 @@ public record Swap(DataDir dir) {
         LOG.info("the repair is complete; deleted the copy of the corrupt data");
     }
 
-    /** Goes back to a quarantined engine and its WAL. What the rebuild has fetched is kept. */
+    /** Moves a quarantined backend and its WAL back into use. The partly rebuilt data becomes a kept copy. */
     public void putBack(KeptCopy copy) throws IOException {
         dir.add(Name.PUT_BACK, Integer.toString(copy.number()));
         beginSettingAside();
@@ -269,7 +266,7 @@ public record Swap(DataDir dir) {
 
     // ---- all of a member's data ----
 
-    /** Makes room for new data, which is erased again at every start until {@link #started}. */
+    /** Moves the current data to a kept copy. Until {@link #started}, a restart erases the data that replaces it. */
     public void setAside() throws IOException {
         if (dir.hasData() && !dir.has(Name.INCOMPLETE)) {
             beginSettingAside();
@@ -279,7 +276,7 @@ public record Swap(DataDir dir) {
         }
     }
 
-    /** The member runs on its new data. */
+    /** Records that the member has started on its new data, so that a restart no longer erases it. */
     public void started() throws IOException {
         if (dir.has(Name.INCOMPLETE)) {
             dir.add(Name.FORMING);
@@ -298,7 +295,7 @@ public record Swap(DataDir dir) {
         NavigableSet<Integer> numbers = dir.copyNumbers();
         DataDir copy = dir.copy(numbers.isEmpty() ? 1 : numbers.last());
         createDirectories(copy);
-        // Whatever runs on this data later must not delete the copies of its repairs.
+        // Make the copies of unfinished repairs permanent, so that no later run on this data deletes them.
         dir.removeAll(Name.REPAIRS);
         moveData(dir, copy);
         dir.add(Name.INCOMPLETE);
@@ -336,7 +333,7 @@ public record Swap(DataDir dir) {
         dir.disk().forceDirectory(dir.path(Name.MEMBER));
     }
 
-    /** The place with the highest number, which holds no data. */
+    /** Prepares an empty directory for a kept copy, numbered above every copy that holds data. */
     private DataDir newCopy(boolean temporary) throws IOException {
         NavigableSet<Integer> taken = dir.copyNumbers();
         taken.addAll(dir.numbers(Name.REPAIRS));
@@ -366,7 +363,7 @@ public record Swap(DataDir dir) {
 
     // ---- renames and deletions ----
 
-    /** Deletes what is being built or downloaded, and is not in use yet. */
+    /** Deletes a directory that is being built or downloaded. Rejects any path that may hold live data. */
     public void discard(Path staged) throws IOException {
         if (Stream.of(Name.NEXT, Name.CONVERTED, Name.BACKUP, Name.UNFINISHED)
                 .map(dir::path)
@@ -376,7 +373,10 @@ public record Swap(DataDir dir) {
         dir.disk().deleteTree(staged);
     }
 
-    /** Deletes a staged restore's backend and downloads. The marker goes first, so that half a backend never counts as staged. */
+    /**
+     * Deletes a staged restore's backend and downloads. The marker is deleted first, so that a partly deleted backend
+     * never counts as staged.
+     */
     public void discardStaged() throws IOException {
         dir.removeAll(Name.STAGED);
         for (String file : dir.disk().list(dir.path(Name.RESTORE))) {
@@ -386,7 +386,7 @@ public record Swap(DataDir dir) {
         }
     }
 
-    /** The member is not, or no longer, switching to a restore. */
+    /** Deletes any staged restore, and the record that the member is switching to it. */
     public void cancelRestore() throws IOException {
         if (dir.has(Name.RESTORE)) {
             dir.removeAll(Name.SWITCHING);
@@ -395,7 +395,7 @@ public record Swap(DataDir dir) {
         }
     }
 
-    /** Replaces the record of the members in one step; durable when it returns. */
+    /** Atomically replaces the {@code MEMBERS} file. The change is durable on return. */
     public void recordMembers(byte[] content) throws IOException {
         Path temporary = dir.path(Name.MEMBER).resolve(Name.MEMBERS.text() + ".tmp");
         try (DiskFile file = dir.disk().create(temporary)) {
@@ -406,7 +406,7 @@ public record Swap(DataDir dir) {
         dir.disk().forceDirectory(dir.path(Name.MEMBER));
     }
 
-    /** Fails if the target is a directory that is not empty. */
+    /** Renames and fsyncs both parent directories. Fails if the target is a directory that is not empty. */
     private void move(Path from, Path to) throws IOException {
         dir.disk().rename(from, to);
         dir.disk().forceDirectory(Objects.requireNonNull(to.toAbsolutePath().getParent()));
@@ -415,7 +415,7 @@ public record Swap(DataDir dir) {
 
     private void delete(Name engine) throws IOException {
         if (dir.has(engine)) {
-            // The process that renamed its replacement may have died before the fsync.
+            // Make the replacement durable first: the process that renamed it may have died before the fsync.
             dir.disk().forceDirectory(dir.path(Name.MEMBER));
             dir.disk().deleteTree(dir.path(engine));
             dir.disk().forceDirectory(dir.path(Name.SNAP));

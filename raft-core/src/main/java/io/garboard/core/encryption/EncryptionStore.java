@@ -21,12 +21,12 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 
 /**
- * The replicated state of encryption: one row of the meta table. Changed by the apply loop alone, read by any thread. No
- * key service is ever asked here, and nothing depends on whether this member has the keys.
+ * The replicated encryption state, stored in one row of the meta table. Only the apply loop changes it; any thread may
+ * read it. This class never calls a key service, and behaves the same whether or not this member has the keys.
  */
 public final class EncryptionStore {
 
-    /** The key of its row in table meta. */
+    /** The key of the encryption state's row in the meta table. */
     public static final String ROW_KEY = "garboardEncryption";
 
     private static final byte[] ROW = ROW_KEY.getBytes(US_ASCII);
@@ -35,7 +35,7 @@ public final class EncryptionStore {
     private volatile EncryptionState state = EncryptionState.getDefaultInstance();
     private ValueRules rules = new ValueRules(state);
 
-    /** Replaces the state by what {@code view} holds: before anything is applied, or on the apply loop. */
+    /** Replaces the state with the one in {@code view}. Call before any entry is applied, or on the apply loop. */
     public void load(ReadView view) throws StorageException {
         byte[] row = view.get(Tables.META, ROW);
         try {
@@ -45,25 +45,25 @@ public final class EncryptionStore {
         }
     }
 
-    /** The state as of the commands applied; version 0 if encryption was never on. */
+    /** Returns the applied encryption state. Its version is 0 if encryption was never enabled. */
     public EncryptionState state() {
         return state;
     }
 
-    /** {@code listener} hears of each state from now on, on the apply loop: it must not block. Any thread. */
+    /** Adds a listener for each new state. The listener runs on the apply loop, and must not block. Thread-safe. */
     public void listen(Consumer<EncryptionState> listener) {
         listeners.add(listener);
     }
 
-    /** Whether the values that the command puts are as the rules want them. Apply loop. */
+    /** Returns whether the command's values satisfy the current encryption rules. Call on the apply loop. */
     public boolean allows(Command command) {
         return rules.allow(command);
     }
 
     /**
-     * Executes a change from the log. Apply loop.
+     * Executes an encryption change from the log. Call on the apply loop.
      *
-     * @return the new state; ENCRYPTION_CHANGED if the change was made from another one than the present
+     * @return the new state, or ENCRYPTION_CHANGED if the change was not based on the current state
      */
     public Result<EncryptionState> apply(EncryptionChange change, long revision, RowWriter rows) {
         EncryptionState next = StateChanges.apply(state, change, revision);
@@ -71,10 +71,10 @@ public final class EncryptionStore {
     }
 
     /**
-     * Executes one step of a re-encryption. Apply loop, in a batch of {@code store}.
+     * Executes one step of a re-encryption. Call on the apply loop, within a batch of {@code store}.
      *
-     * @param index of the log entry, or a greater one
-     * @return the new state; ENCRYPTION_CHANGED if it was no step of the re-encryption under way, or not the next one
+     * @param index the index of the log entry, or a greater one
+     * @return the new state, or ENCRYPTION_CHANGED unless this is the next step of the current re-encryption
      */
     public Result<EncryptionState> apply(RewriteRows step, long index, MvccStore store, RowWriter rows)
             throws StorageException {

@@ -1,6 +1,6 @@
 /**
- * Which values are encrypted: the replicated state that says so, the rules that hold for what is put, and how far
- * what is stored has been brought into line with it. Knows no key and no cipher: ciphertexts are told by how they begin.
+ * The replicated encryption state: which values must be encrypted, and how far the re-encryption of stored rows has
+ * progressed. This package uses no keys or ciphers; it recognizes a ciphertext by its prefix.
  */
 @NullMarked
 package io.garboard.core.encryption;

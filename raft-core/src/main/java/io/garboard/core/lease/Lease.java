@@ -12,12 +12,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One lease. Keys and waiting renewals are guarded by the lease itself; times are volatile, written by the leader's
- * renewals (any thread) and by {@link Lessor} under its lock.
+ * One lease. Its monitor guards the keys and the waiting renewals. The times are volatile, because both the leader's
+ * renewals, on any thread, and the apply loop write them.
  */
 final class Lease {
 
-    /** How many renewals of one expired lease may wait for its revocation; more are turned away. */
+    /** How many renewals of one expired lease may wait for its revocation. Further renewals are rejected. */
     static final int WAITING_MAX = 1_024;
 
     private static final long NANOS_PER_SECOND = 1_000_000_000L;
@@ -27,10 +27,10 @@ final class Lease {
     final TimeHeap.Slot expirySlot = new TimeHeap.Slot(this);
     final TimeHeap.Slot checkpointSlot = new TimeHeap.Slot(this);
 
-    /** From the last checkpoint; 0 if there was none since the last renewal. */
+    /** The remaining TTL at the last checkpoint; 0 if there was no checkpoint since the last renewal. */
     volatile long remainingTtlSeconds;
 
-    /** By the leader's clock; means nothing on other members. */
+    /** The expiry time on the leader's monotonic clock. Meaningless on other members. */
     volatile long expiryNanos;
 
     private final TreeSet<byte[]> keys = new TreeSet<>(Arrays::compareUnsigned);
@@ -43,7 +43,7 @@ final class Lease {
         this.remainingTtlSeconds = remainingTtlSeconds;
     }
 
-    /** What is left at the next change of leader: the checkpointed time, or all of it. */
+    /** Returns the TTL that a new leader starts with: the checkpointed remainder, or else the full TTL. */
     long effectiveTtlSeconds() {
         long remaining = remainingTtlSeconds;
         return remaining > 0 ? remaining : ttlSeconds;
@@ -53,7 +53,7 @@ final class Lease {
         expiryNanos = nowNanos + effectiveTtlSeconds() * NANOS_PER_SECOND + extendNanos;
     }
 
-    /** Negative once it is overdue. */
+    /** Returns the time until expiry, which is negative for an expired lease. */
     long leftNanos(long nowNanos) {
         return expiryNanos - nowNanos;
     }
@@ -66,7 +66,7 @@ final class Lease {
         keys.remove(key);
     }
 
-    /** Ascending as unsigned bytes, so that every member deletes them in the same order. */
+    /** Returns the attached keys in unsigned byte order, so that every member deletes them in the same order. */
     synchronized List<byte[]> keys() {
         return new ArrayList<>(keys);
     }
@@ -79,7 +79,7 @@ final class Lease {
         return keys.stream().map(UnsafeByteOperations::unsafeWrap).toList();
     }
 
-    /** Lets {@code callback} wait for the revocation; returns why not, or null if it waits. */
+    /** Queues a renewal until the lease is revoked. Returns null if queued, or else the status to respond with. */
     synchronized @Nullable Status await(Consumer<Renewal> callback) {
         if (gone) {
             return Status.NOT_FOUND;
@@ -100,7 +100,7 @@ final class Lease {
         return taken;
     }
 
-    /** The lease is revoked: no renewal waits for that any more. */
+    /** Marks the lease as revoked, and returns the waiting renewals for the caller to complete. */
     synchronized List<Consumer<Renewal>> end() {
         gone = true;
         return takeWaiting();

@@ -14,11 +14,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leases of one state, with the keys that are attached to each. Written by the thread that loads it or, once it is
- * in use, the apply loop; read by any.
+ * All leases, with their attached keys. Written by the thread that loads the table and, once it is in use, by the apply
+ * loop. Any thread may read it.
  *
- * <p>Rows are etcd's: the id as 8 bytes, big-endian (a negative id sorts last), to {@code leasepb.Lease}. Source: etcd's
- * {@code server/storage/schema/lease.go}.
+ * <p>Rows have etcd's format: the key is the id as 8 big-endian bytes (a negative id sorts last), and the value is a
+ * {@code leasepb.Lease}. Source: etcd's {@code server/storage/schema/lease.go}.
  */
 public final class LeaseTable implements LeaseRegistry {
 
@@ -60,7 +60,7 @@ public final class LeaseTable implements LeaseRegistry {
         return attachedKeys.get();
     }
 
-    /** Adds a lease, or writes down what has changed of it. */
+    /** Adds or updates a lease, and writes its row. */
     void put(Lease lease, RowWriter rows) {
         leases.put(lease.id, lease);
         byte[] row = io.garboard.etcd.lease.Lease.newBuilder()
@@ -72,7 +72,7 @@ public final class LeaseTable implements LeaseRegistry {
         rows.put(Tables.LEASE, rowKey(lease.id), row);
     }
 
-    /** Returns what was removed; null if there was no such lease. */
+    /** Removes a lease and its row. Returns the lease, or null if there was none. */
     @Nullable
     Lease remove(long id, RowWriter rows) {
         Lease lease = leases.remove(id);

@@ -6,17 +6,17 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * When leases expire and when their remaining times are due for a checkpoint: the primary's part of {@link Lessor}.
+ * Schedules the expiries and checkpoints of leases: the part of {@link Lessor} that is active only on the leader.
  *
- * <p>The heaps are guarded by this object. A renewal only writes the lease's expiry, which moves later: the heap then
- * holds a time that is too early, finds out when it comes up, and puts the lease where it belongs. So a lease that is
- * renewed a hundred times costs one heap operation per time to live.
+ * <p>This object's monitor guards the heaps. A renewal normally updates only the lease's expiry, and leaves an earlier
+ * time in the heap. When that time comes, the lease is rescheduled. So a lease costs about one heap operation per TTL,
+ * however often it is renewed.
  */
 final class LeaseTimes {
 
     private static final long NANOS_PER_SECOND = 1_000_000_000L;
 
-    /** Fewer than are revoked a second, so that a wave of expiries leaves room for others. */
+    /** Below the revocation rate of 1,000 a second, so that a wave of expiries leaves room for other leases. */
     private static final int EXPIRIES_PER_SECOND_MAX = 750;
 
     private final LessorConfig config;
@@ -32,7 +32,7 @@ final class LeaseTimes {
         return primary;
     }
 
-    /** A lease that was granted just now. */
+    /** Schedules the expiry of a newly granted lease, if this member is the leader. */
     synchronized void start(Lease lease, long nowNanos) {
         if (primary) {
             restart(lease, nowNanos, 0);
@@ -45,9 +45,9 @@ final class LeaseTimes {
     }
 
     /**
-     * Takes no lock, except when a new leader's extension had put the heap's time later.
+     * Renews a lease. Locks only if the heap has a later time than the new expiry, as after a new leader's extension.
      *
-     * @return whether the log holds a remaining time that is void now
+     * @return whether the renewal makes the lease's checkpoint obsolete
      */
     boolean renew(Lease lease, long nowNanos) {
         long expiryNanos = nowNanos + lease.ttlSeconds * NANOS_PER_SECOND;
@@ -78,10 +78,7 @@ final class LeaseTimes {
         }
     }
 
-    /**
-     * Delays leases so that no second sees more than the maximum expire: each at least a second after the one so many
-     * before.
-     */
+    /** Postpones expiries so that at most {@link #EXPIRIES_PER_SECOND_MAX} leases expire in any second. */
     private static void spread(List<Lease> byExpiry) {
         for (int i = EXPIRIES_PER_SECOND_MAX; i < byExpiry.size(); i++) {
             Lease lease = byExpiry.get(i);
@@ -120,7 +117,7 @@ final class LeaseTimes {
         return expired;
     }
 
-    /** Only leases that outlive the interval are worth a checkpoint. */
+    /** Schedules the lease's next checkpoint, if the lease outlives the checkpoint interval. */
     synchronized void scheduleCheckpoint(Lease lease, long nowNanos) {
         long intervalNanos = config.checkpointInterval().toNanos();
         if (primary && config.checkpoints() && lease.effectiveTtlSeconds() * NANOS_PER_SECOND > intervalNanos) {
@@ -135,7 +132,7 @@ final class LeaseTimes {
             checkpoints.remove(slot);
             long left = slot.lease.leftNanos(nowNanos);
             long leftSeconds = (left + NANOS_PER_SECOND - 1) / NANOS_PER_SECOND;
-            // One that is overdue will be revoked, one that was just renewed has nothing to remember.
+            // Skip an expired lease, which will be revoked, and a freshly renewed one, which has its full TTL.
             if (left > 0 && leftSeconds < slot.lease.ttlSeconds) {
                 due.add(LeaseCheckpoint.newBuilder()
                         .setID(slot.lease.id)

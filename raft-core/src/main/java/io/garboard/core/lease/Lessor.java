@@ -19,13 +19,12 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All leases of a member.
+ * Manages all leases of a member.
  *
- * <p>What the log says (grant, revoke, checkpoint, attach, detach) happens on every member alike and is confined to the
- * apply loop. What the clock says (expiry, renewal) happens on the leader alone, which is the <i>primary</i> lessor, and
- * never goes through the log: a new leader starts every lease anew with {@link #promote}. Renewals and look-ups come from
- * any thread and take no lock that is shared between leases: a renewal writes the new expiry into the lease and leaves
- * the expiry heap as it is; the heap corrects itself when the old time comes up.
+ * <p>Replicated operations (grant, revoke, checkpoint, attach, detach) run on every member, on the apply loop. Expiry
+ * times and renewals exist only on the leader, which is the <i>primary</i> lessor, and are not replicated: a new leader
+ * restarts every TTL in {@link #promote}. Renewals and lookups are thread-safe, and normally take no lock that leases
+ * share: a renewal writes the new expiry into the lease, and the expiry heap is corrected when the old time comes.
  *
  * <p>Source: etcd's {@code server/lease/lessor.go}.
  */
@@ -34,13 +33,12 @@ public final class Lessor implements LeaseRegistry {
     /** etcd's MaxLeaseTTL. */
     public static final long TTL_SECONDS_MAX = 9_000_000_000L;
 
-    /** The heap that a lease without keys takes. */
+    /** The estimated heap size of a lease without keys. */
     public static final long LEASE_HEAP_BYTES = 288;
 
     /** How many leases a caller may propose for revocation at each tick of {@link #TICK}: etcd's 1,000 a second. */
     public static final int EXPIRED_PER_TICK_MAX = 500;
 
-    /** How many checkpoints go into one command. */
     public static final int CHECKPOINTS_PER_COMMAND_MAX = 1_000;
 
     /** How often {@link #expired} and {@link #checkpointsDue} are to be called. */
@@ -49,15 +47,15 @@ public final class Lessor implements LeaseRegistry {
     private final LessorConfig config;
     private final LongSupplier nanoClock;
     private final LongSupplier random;
-    /** Replaced as a whole when another state is taken over. */
+    /** Replaced as a whole when a snapshot is installed. */
     private volatile LeaseTable table = new LeaseTable();
 
     private final LeaseTimes times;
     private final Counters counters = new Counters();
 
     /**
-     * @param nanoClock monotonic, for expiry
-     * @param random for the ids of leases whose client gave none
+     * @param nanoClock a monotonic clock, for expiry
+     * @param random generates a lease's id if the client gave none
      */
     public Lessor(LessorConfig config, LongSupplier nanoClock, LongSupplier random) {
         this.config = config;
@@ -66,31 +64,31 @@ public final class Lessor implements LeaseRegistry {
         this.times = new LeaseTimes(config);
     }
 
-    /** Replaces everything by what {@code view} holds; keys are attached afterwards. By the loading thread. */
+    /** Replaces all leases with those in {@code view}. Call on the loading thread, then attach the keys. */
     public void load(ReadView view) throws StorageException {
         replace(read(view));
     }
 
-    /** Reads the leases of another state; keys are attached to them before {@link #replace}. Any thread. */
+    /** Reads a snapshot's leases into a new table. Attach the keys to it before {@link #replace}. Thread-safe. */
     public LeaseTable read(ReadView view) throws StorageException {
         return LeaseTable.read(view);
     }
 
     /**
-     * Goes on with the leases of another state, at once for all threads. This member does not lead, since leaders take no
-     * state over. Confined to the apply loop.
+     * Atomically replaces all leases with those of a snapshot, and demotes this lessor, since a leader never installs a
+     * snapshot. Call on the apply loop.
      */
     public void replace(LeaseTable loaded) {
         demote();
         table = loaded;
     }
 
-    /** What this member lengthens shorter requests to, before it puts them into the log. Any thread. */
+    /** Returns the minimum TTL, to which this member raises shorter grants before proposing them. Thread-safe. */
     public long minTtlSeconds() {
         return config.minTtlSeconds();
     }
 
-    /** An id for a lease whose client gave none: positive, and unused as far as this member knows. Any thread. */
+    /** Returns a random positive lease id that is unused as far as this member knows. Thread-safe. */
     public long newId() {
         while (true) {
             long id = random.getAsLong() & Long.MAX_VALUE;
@@ -100,13 +98,13 @@ public final class Lessor implements LeaseRegistry {
         }
     }
 
-    // ---- by the log: confined to the apply loop ----
+    // ---- replicated operations: confined to the apply loop ----
 
     /**
-     * Grants. Any id but 0 is good, negative ones too.
+     * Grants a lease. Any id but 0 is valid, including negative ones.
      *
-     * @param ttlSeconds at least {@link #minTtlSeconds} of the member that proposed it: others may be set otherwise
-     * @return the time to live in seconds; or why it is refused
+     * @param ttlSeconds already raised to the proposer's {@link #minTtlSeconds}, which may differ between members
+     * @return the granted TTL in seconds, or the error
      */
     public Result<Long> grant(long id, long ttlSeconds, RowWriter rows) {
         if (id == 0) {
@@ -126,23 +124,23 @@ public final class Lessor implements LeaseRegistry {
     }
 
     /**
-     * The keys to delete, in one revision and in this order, before {@link #revoke}; null if there is no such lease.
-     * Deleting them detaches them.
+     * Returns the lease's keys, or null if there is no such lease. Before {@link #revoke}, delete them in this order
+     * and in one revision, which also detaches them.
      */
     public @Nullable List<byte[]> keysOf(long id) {
         Lease lease = table.get(id);
         return lease == null ? null : lease.keys();
     }
 
-    /** The first key of a lease that is not before {@code key}; null if there is none. Any thread. */
+    /** Returns the lease's first key at or after {@code key}, or null if there is none. Thread-safe. */
     public byte @Nullable [] keyFrom(long id, byte[] key) {
         Lease lease = table.get(id);
         return lease == null ? null : lease.keyFrom(key);
     }
 
     /**
-     * Drops the lease and answers the renewals that waited for it. Its keys are deleted: the same command does both, so
-     * that one batch of rows holds both.
+     * Removes the lease, and completes the renewals that waited for its revocation. The caller must have deleted its
+     * keys in the same command, so that the backend commits both together.
      *
      * @return whether there was such a lease
      */
@@ -157,7 +155,7 @@ public final class Lessor implements LeaseRegistry {
         return true;
     }
 
-    /** Takes over a remaining time from the log; of a lease that is gone, nothing. 0 clears it. */
+    /** Applies a checkpoint of a lease's remaining TTL; 0 clears the checkpoint. Ignores an unknown lease. */
     public void checkpoint(long id, long remainingTtlSeconds, RowWriter rows) {
         Lease lease = table.get(id);
         if (lease == null) {
@@ -183,20 +181,19 @@ public final class Lessor implements LeaseRegistry {
         table.detach(leaseId, key);
     }
 
-    // ---- by the clock: any thread ----
+    // ---- expiry and renewal: thread-safe ----
 
     /**
-     * This member leads now: every lease gets its time anew, longer by {@code extend} (an election timeout) since its
-     * owner may not have found the new leader yet. Where many would expire together they are spread out, so that their
-     * revocation keeps up.
+     * Makes this lessor the primary. Restarts every lease's TTL, and adds {@code extend} (an election timeout), since
+     * clients may not have found the new leader yet. Spreads out simultaneous expiries so that revocation keeps up.
      */
     public void promote(Duration extend) {
         times.promote(table.all(), nanoClock.getAsLong(), extend.toNanos());
     }
 
     /**
-     * Instead of having those revoked that have expired: every lease gets its time anew, and renewals that wait for a
-     * revocation are answered as if there had been no need to.
+     * Restarts the TTL of every lease, including expired ones, instead of revoking those. Renewals that wait for a
+     * revocation succeed.
      */
     public void renewAll() {
         promote(Duration.ZERO);
@@ -206,7 +203,7 @@ public final class Lessor implements LeaseRegistry {
         }
     }
 
-    /** This member leads no longer: nothing expires here, and renewals that wait are sent to the new leader. */
+    /** Stops expiring leases after a loss of leadership. Waiting renewals complete with NOT_PRIMARY. */
     public void demote() {
         times.demote();
         for (Lease lease : table.all()) {
@@ -219,13 +216,13 @@ public final class Lessor implements LeaseRegistry {
     }
 
     /**
-     * Renews. The answer comes at once, unless the lease has expired and its revocation is under way: then it comes with
-     * that (NOT_FOUND, from the apply loop) or with the loss of leadership, since renewing it now could contradict the
-     * log.
+     * Renews a lease. The callback runs at once, unless the lease has expired: renewing it could then contradict a
+     * revocation in the log, so the callback waits for that revocation (NOT_FOUND, on the apply loop), a demotion, or
+     * {@link #renewAll}.
      *
-     * <p>The caller has made sure that it still leads. If a lease is not found it may be that its grant is committed but
-     * not applied yet: the caller waits for its applied index to reach the commit index and asks once more (etcd's
-     * FastLeaseKeepAlive; before it, etcd waited every time).
+     * <p>The caller must have confirmed that this member still leads. NOT_FOUND can also mean that the grant is
+     * committed but not yet applied, so the caller waits for the applied index to reach the commit index and retries
+     * once (etcd's FastLeaseKeepAlive; older etcd waited every time).
      */
     public void renew(long id, Consumer<Renewal> callback) {
         if (!times.isPrimary()) {
@@ -252,7 +249,7 @@ public final class Lessor implements LeaseRegistry {
         if (refused != null) {
             callback.accept(Renewal.of(refused));
         } else if (!times.isPrimary()) {
-            // Demoted between the two looks: demote() may have passed this lease already.
+            // Demoted since renew() checked, so demote() may have missed this callback.
             answer(lease.takeWaiting(), Status.NOT_PRIMARY);
         }
     }
@@ -263,7 +260,10 @@ public final class Lessor implements LeaseRegistry {
         }
     }
 
-    /** Null if there is no such lease. What is left is true on the primary only: check {@link #isPrimary} afterwards. */
+    /**
+     * Returns the lease's status, or null if there is no such lease. The remaining time is valid only on the primary,
+     * so check {@link #isPrimary} afterwards.
+     */
     public @Nullable LeaseStatus timeToLive(long id, boolean withKeys) {
         Lease lease = table.get(id);
         if (lease == null) {
@@ -273,7 +273,7 @@ public final class Lessor implements LeaseRegistry {
         return new LeaseStatus(id, lease.ttlSeconds, remaining, withKeys ? lease.keyStrings() : List.of());
     }
 
-    /** All ids: on the primary the next to expire first, elsewhere by number. */
+    /** Returns all lease ids, sorted by expiry on the leader and by id on other members. */
     public List<Long> leases() {
         record Due(long id, long leftNanos) {}
         long now = nanoClock.getAsLong();
@@ -286,7 +286,7 @@ public final class Lessor implements LeaseRegistry {
         return due.stream().map(Due::id).toList();
     }
 
-    /** An estimate of the heap that the leases and their key sets take. */
+    /** Returns the estimated heap size of all leases and their key sets. */
     public long heapBytes() {
         return table.size() * LEASE_HEAP_BYTES + table.attachedKeys() * 40;
     }
@@ -296,8 +296,8 @@ public final class Lessor implements LeaseRegistry {
     }
 
     /**
-     * Up to {@code limit} leases that have expired, to be proposed for revocation; each is offered again after the retry
-     * time if it is still there. Empty unless primary.
+     * Returns up to {@code limit} expired leases, for the caller to propose their revocation. A lease that still exists
+     * after {@link LessorConfig#revokeRetry} is returned again. Returns none unless this lessor is the primary.
      */
     public List<Long> expired(int limit) {
         List<Long> expired = times.expired(nanoClock.getAsLong(), limit);
@@ -305,7 +305,7 @@ public final class Lessor implements LeaseRegistry {
         return expired;
     }
 
-    /** Up to {@code limit} checkpoints to propose as one command; empty unless primary and enabled. */
+    /** Returns up to {@code limit} due checkpoints to propose as one command; none if disabled or not the leader. */
     public List<LeaseCheckpoint> checkpointsDue(int limit) {
         return times.checkpointsDue(nanoClock.getAsLong(), limit);
     }
@@ -315,15 +315,14 @@ public final class Lessor implements LeaseRegistry {
     }
 
     /**
-     * What became of a keep-alive.
+     * The outcome of a keep-alive.
      *
-     * @param ttlSeconds the lease's full time to live if RENEWED; 0 if NOT_FOUND, which is how etcd answers; -1 otherwise
-     * @param checkpointVoid the log holds a remaining time that this renewal makes void: the caller proposes a checkpoint
-     *     of 0 and answers its client once that is applied, or the next leader would take the lease for older than it is
+     * @param ttlSeconds the lease's full TTL if RENEWED; 0 if NOT_FOUND, as in etcd's response; -1 otherwise
+     * @param checkpointVoid whether the renewal makes a checkpoint obsolete. The caller must then propose a checkpoint
+     *     of 0, and respond only once that is applied, or the next leader would expire the lease early
      */
     public record Renewal(Status status, long ttlSeconds, boolean checkpointVoid) {
 
-        /** The outcomes. */
         public enum Status {
             RENEWED,
             /** There is no such lease, or it had expired and has been revoked by now. */
@@ -340,14 +339,14 @@ public final class Lessor implements LeaseRegistry {
     }
 
     /**
-     * One lease as TimeToLive shows it.
+     * One lease, as LeaseTimeToLive reports it.
      *
-     * @param remainingSeconds rounded towards zero; of an overdue lease that is not revoked yet, 0 or less
-     * @param keys what is attached, ascending; empty if not asked for
+     * @param remainingSeconds rounded towards zero; 0 or less for an expired lease that is not revoked yet
+     * @param keys the attached keys in ascending order; empty if they were not requested
      */
     public record LeaseStatus(long id, long grantedTtlSeconds, long remainingSeconds, List<ByteString> keys) {}
 
-    /** Counts since the process started. Any thread. */
+    /** Counts of lease operations since the member started. Thread-safe. */
     public static final class Counters {
 
         final LongAdder granted = new LongAdder();
@@ -367,7 +366,7 @@ public final class Lessor implements LeaseRegistry {
             return renewed.sum();
         }
 
-        /** Leases offered for revocation because their time was up, repeated offers included. */
+        /** Returns how often an expired lease was returned for revocation, including retries. */
         public long expired() {
             return expired.sum();
         }

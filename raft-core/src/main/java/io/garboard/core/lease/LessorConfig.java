@@ -3,17 +3,17 @@ package io.garboard.core.lease;
 import java.time.Duration;
 
 /**
- * How a lessor counts time.
+ * The timing settings of a {@link Lessor}.
  *
- * @param minTtlSeconds what shorter requests are lengthened to, see {@link #minTtlSeconds(long)}
- * @param checkpoints whether remaining times are written to the log, so that they outlive a change of leader (etcd's gate
- *     LeaseCheckpoint, off by default)
- * @param checkpointInterval how often, for leases that live longer than this
- * @param revokeRetry after which time an expired lease that is still there is offered for revocation again
+ * @param minTtlSeconds the TTL to which shorter grants are raised; see {@link #minTtlSeconds(long)}
+ * @param checkpoints whether remaining TTLs are written to the log, so that they survive a leader change (etcd's
+ *     feature gate LeaseCheckpoint, off by default)
+ * @param checkpointInterval the time between a lease's checkpoints; shorter leases get none
+ * @param revokeRetry the delay before the revocation of an expired lease is retried
  */
 public record LessorConfig(long minTtlSeconds, boolean checkpoints, Duration checkpointInterval, Duration revokeRetry) {
 
-    /** etcd's: five minutes between checkpoints. */
+    /** Matches etcd's default. */
     public static final Duration DEFAULT_CHECKPOINT_INTERVAL = Duration.ofMinutes(5);
 
     public LessorConfig {
@@ -31,7 +31,7 @@ public record LessorConfig(long minTtlSeconds, boolean checkpoints, Duration che
                 Duration.ofMillis(5_000 + 2 * electionTimeoutMillis));
     }
 
-    /** One and a half election timeouts, in whole seconds, so that a lease outlives an election. */
+    /** Returns 1.5 election timeouts, rounded up to whole seconds, so that a lease outlives an election. */
     public static long minTtlSeconds(long electionTimeoutMillis) {
         return Math.max(1, (electionTimeoutMillis * 3 + 1_999) / 2_000);
     }

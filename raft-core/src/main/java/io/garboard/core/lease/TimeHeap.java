@@ -4,7 +4,7 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A binary heap of leases by time that finds the place of each, so that one can be moved or removed in O(log n).
+ * A binary min-heap of leases by time. Each slot knows its index, so it can be moved or removed in O(log n).
  *
  * <p>Times are readings of a nano clock and are compared by their difference, since such a clock may wrap. Not
  * thread-safe.
@@ -15,7 +15,7 @@ final class TimeHeap {
     static final class Slot {
         final Lease lease;
 
-        /** Written under the heap's lock; renewals read it without. */
+        /** Written under the lock of {@link LeaseTimes}. Renewals read it without the lock. */
         volatile long timeNanos;
 
         private int index = -1;
@@ -42,7 +42,7 @@ final class TimeHeap {
         return size == 0 ? null : slots[0];
     }
 
-    /** Puts {@code slot} at {@code timeNanos}, whether or not it is in the heap. */
+    /** Inserts {@code slot} with the given time, or moves it if it is already in the heap. */
     void schedule(Slot slot, long timeNanos) {
         slot.timeNanos = timeNanos;
         if (slot.index < 0) {
@@ -55,7 +55,6 @@ final class TimeHeap {
         siftDown(slot);
     }
 
-    /** Removes {@code slot} if it is in the heap. */
     void remove(Slot slot) {
         int hole = slot.index;
         if (hole < 0) {

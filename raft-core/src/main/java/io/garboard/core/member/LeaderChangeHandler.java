@@ -28,14 +28,14 @@ final class LeaderChangeHandler implements Leadership.Listener {
 
     /** Runs {@code task} whenever a leader becomes known, and now if there is one. Call it once the node runs. */
     void started(Runnable task) {
-        // Each side writes its own field before it reads the other's, so a concurrent election is never missed.
+        // This and leadershipChanged() each write their field before reading the other's, so no election is missed.
         leaderKnown = task;
         if (hasLeader) {
             task.run();
         }
     }
 
-    /** An earlier promotion could renew a lease whose revocation by the previous leader is not yet applied. */
+    /** Promotes the lessor. Doing so earlier could renew a lease whose committed revocation is not yet applied. */
     @Override
     public void caughtUp() {
         lessor.promote(Duration.ofMillis(electionMillis));

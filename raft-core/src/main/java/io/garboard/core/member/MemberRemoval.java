@@ -11,16 +11,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects that this member must leave its cluster, and logs it once. Any thread.
+ * Detects that this member must leave its cluster, logs the reason once, and stops the member. Thread-safe.
  *
- * <p>A removed member stops only when a peer reports the removal. After a power loss the others may not know that it
- * was committed, and need this member's vote to find out.
+ * <p>Unless no members remain, a removed member stops only when a peer reports the removal. After a power loss the
+ * others may not know that the removal was committed, and need this member's vote to find out.
  */
 final class MemberRemoval {
 
     private static final Logger LOG = LoggerFactory.getLogger(MemberRemoval.class);
 
-    /** Time for the removed member's last acknowledgement and commit index to reach the others. */
+    /** The delay before a removed member stops, so that its last acknowledgement and commit index reach its peers. */
     private static final long DELAY_MILLIS = 1_000;
 
     private static final String REMOVED = "the member has been permanently removed from the cluster: member ";
@@ -67,7 +67,7 @@ final class MemberRemoval {
         return REMOVED + Long.toHexString(memberId) + ", " + how;
     }
 
-    /** It must not vote again, so it stops at once. */
+    /** Stops this member at once, because a peer reports that it has lost its data. It must not vote again. */
     void lostHistory(long otherId) {
         String id = Long.toHexString(memberId);
         String reason = "member " + id + " has run before, but has lost its data, according to member "
@@ -80,7 +80,8 @@ final class MemberRemoval {
     }
 
     /**
-     * Clients must not take its data for their cluster's, so it stops at once.
+     * Stops this member at once, because it bootstrapped a new cluster although a running one lists its peer URL.
+     * Clients must not mistake its data for that cluster's.
      *
      * @param unused whether no client has written a key
      */

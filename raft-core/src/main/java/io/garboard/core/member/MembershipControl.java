@@ -18,7 +18,10 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A member's own access to the membership, without {@code --strict-reconfig-check}: the caller has stricter rules. Any thread. */
+/**
+ * Lets a member read and change its cluster's membership internally. Bypasses {@code --strict-reconfig-check}, since
+ * the caller applies stricter rules. Thread-safe.
+ */
 public final class MembershipControl {
 
     private static final Logger LOG = LoggerFactory.getLogger(MembershipControl.class);
@@ -54,7 +57,7 @@ public final class MembershipControl {
         return services.proposals().node().status();
     }
 
-    /** As applied here. */
+    /** Returns the members as of this member's last applied entry. */
     public List<ClusterMember> members() {
         return cluster.members();
     }
@@ -63,12 +66,12 @@ public final class MembershipControl {
         return cluster.isRemoved(memberId);
     }
 
-    /** Whether this cluster was forced to continue without that member. */
+    /** Returns whether {@code --force-new-cluster} removed the given member. */
     public boolean isForcedOut(long memberId) {
         return cluster.isForcedOut(memberId);
     }
 
-    /** Peer URLs by member name, to be tried if those in the membership do not answer. */
+    /** Sets fallback peer URLs by member name, which are dialed if the URLs in the membership do not respond. */
     public void alsoDial(Map<String, List<String>> urls) {
         addresses.configured(urls);
     }
@@ -78,17 +81,17 @@ public final class MembershipControl {
         return addresses.takeJoinRequests();
     }
 
-    /** 0 for this member, and for one that is not connected. */
+    /** Returns when the peer became connected, or 0 for this member itself and for a disconnected peer. */
     public long connectedSinceNanos(long memberId) {
         return memberId == status().memberId() ? 0 : network.activeSinceNanos(memberId);
     }
 
-    /** Runs {@code done} after success and failure alike. */
+    /** Proposes a membership change, and runs {@code done} on success or failure. A failure is only logged. */
     public void propose(MembershipChange change, Runnable done) {
         services.proposals().propose(RequestContext.INTERNAL, change, logged("membership change", done));
     }
 
-    /** Runs {@code done} after success and failure alike. */
+    /** Transfers the leadership, and runs {@code done} on success or failure. A failure is only logged. */
     public void moveLeader(long memberId, Runnable done) {
         MoveLeaderRequest request =
                 MoveLeaderRequest.newBuilder().setTargetID(memberId).build();

@@ -42,7 +42,7 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Handles messages and requests from the other members. Any thread. */
+/** Handles messages and requests from the other members. Thread-safe. */
 final class PeerRequestHandler implements PeerHandler {
 
     private final RaftNode node;
@@ -145,7 +145,7 @@ final class PeerRequestHandler implements PeerHandler {
 
     @Override
     public void lostHistory(long byMemberId) {
-        // Otherwise the refusal is of a handshake from before this member's first start was published.
+        // If this member has data, the report is stale: its handshake was sent before its first start was published.
         if (!node.hasDurableHistory()) {
             removal.lostHistory(byMemberId);
         }
@@ -161,7 +161,7 @@ final class PeerRequestHandler implements PeerHandler {
     @Override
     public boolean misses(long memberId) {
         NodeStatus status = node.status();
-        // A learner never times its leader out.
+        // A learner never times out its leader, so its leader id does not prove that the cluster is running.
         return status.leaderId() != 0 && !status.isLearner() && isStarted(memberId);
     }
 

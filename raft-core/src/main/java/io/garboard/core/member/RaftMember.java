@@ -89,10 +89,10 @@ public final class RaftMember implements Member, AutoCloseable {
     /**
      * Opens the state, replays the WAL and starts the loops. Does not wait for a leader.
      *
-     * @param engine open, with the tables of {@link io.garboard.core.storage.Tables#ALL}; closed with the member, or
-     *     before this throws
+     * @param engine an open backend with the tables of {@link io.garboard.core.storage.Tables#ALL}; closed with the
+     *     member, or before this method throws
      * @param faults ends the process on a fatal error
-     * @throws StorageException if the engine cannot be read
+     * @throws StorageException if the backend cannot be read
      * @throws IOException if the WAL cannot be opened
      */
     public static RaftMember start(
@@ -105,7 +105,6 @@ public final class RaftMember implements Member, AutoCloseable {
         return start(config, MemberEnvironment.system(), engine, compaction, observers, faults);
     }
 
-    /** Starts a member in the given environment. */
     public static RaftMember start(
             MemberConfig config,
             MemberEnvironment environment,
@@ -117,7 +116,7 @@ public final class RaftMember implements Member, AutoCloseable {
         return start(config, environment, MemberStorage.of(engine), compaction, observers, faults);
     }
 
-    /** Starts a member whose engine a snapshot or a rebuild can replace. */
+    /** Starts a member whose backend can be replaced by a snapshot or a rebuild. */
     public static RaftMember start(
             MemberConfig config,
             MemberEnvironment environment,
@@ -128,7 +127,7 @@ public final class RaftMember implements Member, AutoCloseable {
             throws StorageException, IOException {
         RaftMember member = open(config, environment, engines, compaction, observers, faults);
         try {
-            // Last, because incoming requests need all other components.
+            // Start the network last, because incoming requests need all other components.
             environment.network().start(member.peers);
             member.addresses.open();
             member.removal.check();
@@ -251,7 +250,7 @@ public final class RaftMember implements Member, AutoCloseable {
                             machine,
                             founding);
         } catch (IOException e) {
-            // A self-managed process outlives this.
+            // Release everything, since a self-managed member's process keeps running after a failed start.
             scheduler.close();
             snapshots.close();
             closeAfter(e, state);
@@ -314,8 +313,8 @@ public final class RaftMember implements Member, AutoCloseable {
     }
 
     /**
-     * Completed once the log is replayed and a leader is known, so that every read sees everything that was
-     * acknowledged before the start; exceptionally, with the error's text, if that takes longer than a request may.
+     * Returns a future that completes once the WAL is replayed and a leader is known, so that reads see every write
+     * acknowledged before the start. It fails with the error's text if that takes longer than the request timeout.
      */
     public CompletableFuture<Void> ready() {
         CompletableFuture<Void> ready = new CompletableFuture<>();
@@ -340,7 +339,8 @@ public final class RaftMember implements Member, AutoCloseable {
     public CompletableFuture<List<Long>> compareData() {
         CompletableFuture<List<Long>> different = new CompletableFuture<>();
         corruption.compareAtStart(ids -> {
-            // The next start may be unable to compare. Against a single peer, either could be the corrupt one.
+            // Record the corruption now, as the next start may be unable to compare. One differing peer is not enough,
+            // since that peer could be the corrupt one.
             if (ids.size() > 1 && ids.size() > state.members().members().size() / 2) {
                 engines.failed(StorageException.damage("its data differs from the majority's"));
             }
@@ -349,27 +349,33 @@ public final class RaftMember implements Member, AutoCloseable {
         return different;
     }
 
-    /** Before a stop: completes when another voter leads, or when that has failed or is not needed. The member goes on serving. */
+    /**
+     * Transfers the leadership before a shutdown, while the member keeps serving. The future completes when another
+     * voter leads, or when the transfer has failed or is not needed.
+     */
     public CompletableFuture<Void> handOver() {
         return node.handOver();
     }
 
-    /** Whether it has founded a cluster alone and is still empty, so that any peer's call would stop it. */
+    /**
+     * Returns whether this member bootstrapped a cluster alone and is still empty, as it would be after losing its
+     * disk. It then stops as soon as another cluster contacts it as a member.
+     */
     public boolean mayHaveLostDisk() {
         return founder.isInDoubt();
     }
 
-    /** For tests. */
+    /** Visible for testing. */
     MvccStore store() {
         return state.store();
     }
 
-    /** For tests: the first entry in the log. */
+    /** Returns the index of the first entry in the log. Visible for testing. */
     long firstIndex() {
         return node.status().firstIndex();
     }
 
-    /** For tests. */
+    /** Visible for testing. */
     BufferedStorage storage() {
         return state.storage();
     }
@@ -412,7 +418,7 @@ public final class RaftMember implements Member, AutoCloseable {
         return services.backup();
     }
 
-    /** From now on, a compaction first lets the backups save what it removes. */
+    /** Makes each later compaction first wait for the backups to save the revisions that it would remove. */
     public void saveBeforeCompactions(PendingChanges changes) {
         services.compactions().waitFor(changes);
     }
@@ -481,7 +487,7 @@ public final class RaftMember implements Member, AutoCloseable {
         return state.headers().header(state.store().currentRevision());
     }
 
-    /** Stops the watchers, then the Raft node, then the engine. All acknowledged writes are durable on return. */
+    /** Stops the watchers, then the Raft node, then the backend. All acknowledged writes are durable on return. */
     @Override
     public void close() throws StorageException {
         services.cancelLeaderRequests();
@@ -494,7 +500,7 @@ public final class RaftMember implements Member, AutoCloseable {
         machine.abandon();
         services.close();
         state.storage().close(engine -> {
-            // Without a stored index, the next start reads every row and handles the corruption.
+            // Without a stored key index, the next start reads every row and handles the corruption.
             if (scrub.hasFoundDamage()) {
                 LocalRows.delete(engine);
             } else {

@@ -27,7 +27,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** Collects metrics from the member's components. */
 final class RaftMemberMetrics implements MemberMetrics {
 
     private static final StorageSize UNKNOWN = new StorageSize(0, 0);

@@ -8,11 +8,12 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * The ids of a cluster and its members, computed as etcd computes them for a static bootstrap, so that every member of a
- * new cluster arrives at the same ones without talking.
+ * Computes cluster and member ids as etcd does for a static bootstrap, so that all initial members derive the same ids
+ * without communicating.
  *
- * <p>A member's id is the first 8 bytes of the SHA-1 of its sorted peer URLs, joined without separator, and the cluster
- * token. The cluster's is the first 8 bytes of the SHA-1 of its members' ids, ascending, 8 bytes each. Both big-endian.
+ * <p>A member id is the first 8 bytes of the SHA-1 of the sorted peer URLs, joined without separator, and the cluster
+ * token. The cluster id is the first 8 bytes of the SHA-1 of the member ids, ascending, 8 bytes each. Both are
+ * big-endian.
  *
  * <p>Source: etcd's {@code server/etcdserver/api/membership}.
  */
@@ -25,9 +26,7 @@ public final class ClusterIdentity {
         return firstEightBytes((joined + clusterToken).getBytes(StandardCharsets.UTF_8));
     }
 
-    /**
-     * The id of a member that is added later: the second is part of it, so that an address may come back under another id.
-     */
+    /** Returns the id of a member added after bootstrap. It depends on the time, so a reused URL gets a new id. */
     public static long addedMemberId(Collection<String> peerUrls, long epochSeconds) {
         return memberId(peerUrls, Long.toString(epochSeconds));
     }

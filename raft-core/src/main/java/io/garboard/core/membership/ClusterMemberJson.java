@@ -12,8 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Members as etcd's JSON, in the rows of table {@code members} and, as a list, on the peer port: {@code
- * {"id":…,"peerURLs":[…],"isLearner":true,"name":"…", "clientURLs":[…]}}, empty fields left out.
+ * Encodes members in etcd's JSON format, for the {@code members} table and, as an array, for the peer port:
+ * {@code {"id":…,"peerURLs":[…],"isLearner":true,"name":"…", "clientURLs":[…]}}. Empty fields are omitted.
  */
 public final class ClusterMemberJson {
 
@@ -31,7 +31,6 @@ public final class ClusterMemberJson {
         return bytes.toByteArray();
     }
 
-    /** An array of all of them. */
     public static byte[] encodeList(List<ClusterMember> members) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (JsonGenerator json = JSON.createGenerator(bytes)) {
@@ -78,11 +77,7 @@ public final class ClusterMemberJson {
         }
     }
 
-    /**
-     * Reads what {@link #encodeList} or etcd wrote.
-     *
-     * @throws IOException if it is something else
-     */
+    /** Parses a member list written by {@link #encodeList} or by etcd, and throws if it is malformed. */
     public static List<ClusterMember> decodeList(byte[] array) throws IOException {
         List<ClusterMember> members = new ArrayList<>();
         try (JsonParser json = JSON.createParser(array)) {
@@ -98,7 +93,7 @@ public final class ClusterMemberJson {
         return members;
     }
 
-    /** From the object's beginning on. */
+    /** Reads one member. The parser must be at the object's start token. */
     private static ClusterMember read(JsonParser json) throws IOException {
         long id = 0;
         String name = "";
@@ -122,7 +117,7 @@ public final class ClusterMemberJson {
 
     private static List<String> readUrls(JsonParser json) throws IOException {
         List<String> urls = new ArrayList<>();
-        // A promotion in etcd's log has null.
+        // In a promotion entry of etcd's WAL, the URL list is null.
         while (json.currentToken() != JsonToken.VALUE_NULL && json.nextToken() == JsonToken.VALUE_STRING) {
             urls.add(json.getText());
         }

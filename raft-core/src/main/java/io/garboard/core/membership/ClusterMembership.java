@@ -20,21 +20,24 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members of the cluster, as applied so far, and the ids of those that were removed.
+ * The cluster's members as of the applied index, and the ids of removed members.
  *
- * <p>Changed by the apply loop alone; what only reads may be called from any thread. Rows are etcd's: table
- * {@code members} has a member's JSON under its id in hexadecimal, table {@code members_removed} the word {@code removed}.
+ * <p>Only the apply loop modifies this state; reads are thread-safe. Rows have etcd's format, keyed by the member id in
+ * hexadecimal: table {@code members} holds JSON, and table {@code members_removed} the word {@code removed}.
  */
 public final class ClusterMembership {
 
     private static final byte[] CLUSTER_VERSION_KEY = "clusterVersion".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] DOWNGRADE_KEY = "downgrade".getBytes(StandardCharsets.US_ASCII);
-    /** Ours, beside etcd's; there is none as long as the first format is the agreed one. */
+    /** Garboard's own key in etcd's cluster table. The row is absent while the agreed command format is 1. */
     private static final byte[] COMMAND_FORMAT_KEY = "garboardCommandFormat".getBytes(StandardCharsets.US_ASCII);
 
     private static final byte[] ORIGIN_KEY = "garboardOrigin".getBytes(StandardCharsets.US_ASCII);
 
-    /** The ids that {@code --force-new-cluster} has removed. Only the handshake reads it, so it needs no command format. */
+    /**
+     * The key of the row that lists the ids removed by {@code --force-new-cluster}. Only the peer handshake reads the
+     * list, so writing it needs no new {@link CommandFormat}.
+     */
     private static final byte[] FORCED_OUT_KEY = "garboardForcedOut".getBytes(StandardCharsets.US_ASCII);
 
     private static final byte[] REMOVED = "removed".getBytes(StandardCharsets.US_ASCII);
@@ -56,9 +59,9 @@ public final class ClusterMembership {
     }
 
     /**
-     * Replaces everything by what {@code view} holds: before anything is applied, or on the apply loop.
+     * Replaces all state with the contents of {@code view}. Call before any entry is applied, or on the apply loop.
      *
-     * @throws StorageException of kind REFUSED if later releases have agreed on what this one does not know
+     * @throws StorageException of kind REFUSED if the cluster's command format is newer than this release supports
      */
     public void load(ReadView view) throws StorageException {
         byte[] format = view.get(Tables.CLUSTER, COMMAND_FORMAT_KEY);
@@ -103,7 +106,7 @@ public final class ClusterMembership {
         return Set.copyOf(loaded);
     }
 
-    /** Adds a member, or replaces what is known of it. Confined to the apply loop. */
+    /** Adds or replaces a member. Call on the apply loop. */
     public void put(ClusterMember member) {
         List<ClusterMember> changed = new ArrayList<>(members);
         changed.removeIf(known -> known.id() == member.id());
@@ -113,8 +116,9 @@ public final class ClusterMembership {
     }
 
     /**
-     * A member is about to be listed as started. If it is the first one ever, its log entry supplies the nonce. That takes no
-     * command of its own, so it works while members are down or run an earlier release. Confined to the apply loop.
+     * Sets the nonce of the cluster's {@link HistoryOrigin} if no member has ever started. Call on the apply loop,
+     * before listing a member as started. The nonce comes from that member's log entry and needs no command of its own,
+     * so this works while members are down or run an earlier release.
      */
     public void starting(long entryNonce) {
         if (origin.nonce() == 0 && removed.isEmpty() && members.stream().noneMatch(ClusterMember::isStarted)) {
@@ -123,7 +127,7 @@ public final class ClusterMembership {
         }
     }
 
-    /** Begins a new history in a restored state. */
+    /** Writes a new {@link HistoryOrigin} for restored data, which distinguishes it from the source cluster. */
     public static void putOrigin(WriteBatch batch, long restoreDigest) {
         String origin = new HistoryOrigin(restoreDigest, 0).toString();
         batch.put(Tables.CLUSTER, ORIGIN_KEY, origin.getBytes(StandardCharsets.US_ASCII));
@@ -133,7 +137,7 @@ public final class ClusterMembership {
         return origin;
     }
 
-    /** Removes a member without its cluster's consent. Confined to the apply loop. */
+    /** Removes a member without a quorum's consent, for {@code --force-new-cluster}. Call on the apply loop. */
     public void forceOut(long id) {
         forcedOut = Stream.concat(forcedOut.stream(), Stream.of(Long.toHexString(id)))
                 .toList();
@@ -141,12 +145,12 @@ public final class ClusterMembership {
         remove(id);
     }
 
-    /** Whether no quorum has agreed to this member's removal. It belongs to another history, which may be alive. */
+    /** Returns whether {@code --force-new-cluster} removed the member, whose old cluster may still be running. */
     public boolean isForcedOut(long id) {
         return forcedOut.contains(Long.toHexString(id));
     }
 
-    /** Removes a member for good. Confined to the apply loop. */
+    /** Removes a member permanently. Call on the apply loop. */
     public void remove(long id) {
         members = members.stream().filter(member -> member.id() != id).toList();
         Set<Long> changed = new HashSet<>(removed);
@@ -157,9 +161,8 @@ public final class ClusterMembership {
     }
 
     /**
-     * What the members have agreed on. Confined to the apply loop.
-     *
-     * @param format the {@link CommandFormat} of what follows; a lower one than before changes nothing
+     * Stores the agreed cluster version and {@link CommandFormat}. A format below the current one is ignored. Call on
+     * the apply loop.
      */
     public void agree(String version, int format) {
         clusterVersion = version;
@@ -174,13 +177,16 @@ public final class ClusterMembership {
         }
     }
 
-    /** Confined to the apply loop. {@code targetVersion} as {@link #downgradeTarget}. */
+    /** Sets the downgrade target, such as {@code "3.6.0"}; empty cancels the downgrade. Call on the apply loop. */
     public void downgrade(String targetVersion) {
         downgradeTarget = targetVersion;
         rows.put(Tables.CLUSTER, DOWNGRADE_KEY, DowngradeJson.encode(targetVersion));
     }
 
-    /** Whether a row of table cluster binds an etcd to a version. It panics on a later one than its own, and decides anew without any. */
+    /**
+     * Returns whether this key of the cluster table holds the cluster version or the downgrade target. etcd panics on a
+     * version later than its own, and decides the version again if the rows are absent.
+     */
     public static boolean isVersion(byte[] clusterKey) {
         return Arrays.equals(clusterKey, CLUSTER_VERSION_KEY) || Arrays.equals(clusterKey, DOWNGRADE_KEY);
     }
@@ -199,12 +205,12 @@ public final class ClusterMembership {
         return members.stream().filter(member -> !member.learner()).toList();
     }
 
-    /** Who takes part in consensus. */
+    /** Returns the ids of the voters and learners. */
     public Membership raftMembership() {
         return raftMembership(members);
     }
 
-    /** The same of what {@code view} holds. */
+    /** Returns the ids of the voters and learners stored in {@code view}. */
     public static Membership raftMembership(ReadView view) throws StorageException {
         return raftMembership(loadMembers(view));
     }
@@ -220,7 +226,6 @@ public final class ClusterMembership {
                 .toList();
     }
 
-    /** Null if there is no such member. */
     public @Nullable ClusterMember member(long id) {
         for (ClusterMember member : members) {
             if (member.id() == id) {
@@ -230,7 +235,7 @@ public final class ClusterMembership {
         return null;
     }
 
-    /** Whether it was a member once and may never be again. */
+    /** Returns whether the id belongs to a removed member. Such an id can never rejoin. */
     public boolean isRemoved(long id) {
         return removed.contains(id);
     }
@@ -239,24 +244,24 @@ public final class ClusterMembership {
         return removed;
     }
 
-    /** {@code "3.7.0"}; empty until the first leader has set it. */
+    /** Returns the cluster version, such as {@code "3.7.0"}; empty until the first leader has set it. */
     public String clusterVersion() {
         return clusterVersion;
     }
 
-    /** The version that the cluster has been told to go down to, {@code "3.6.0"}; empty if none. */
+    /** Returns the target version of the enabled downgrade, such as {@code "3.6.0"}; empty if there is none. */
     public String downgradeTarget() {
         return downgradeTarget;
     }
 
-    /** The {@link CommandFormat} that a command may need to be in the log. */
+    /** Returns the agreed {@link CommandFormat}. Commands that need a higher one must not be proposed. */
     public int commandFormat() {
         return commandFormat;
     }
 
     /**
-     * Whether a row of table {@code cluster} is about the log, and so of no concern to a state that is saved: that may come
-     * to a release that knows fewer commands.
+     * Returns whether this key of the cluster table describes the current Raft log. Saved snapshots omit such rows,
+     * since a release that supports fewer commands may restore them.
      */
     public static boolean isAboutLog(byte[] clusterKey) {
         return Arrays.equals(clusterKey, COMMAND_FORMAT_KEY)

@@ -6,33 +6,33 @@ import io.garboard.core.encryption.rules.KeyPrefixes;
 import java.util.function.ToIntFunction;
 
 /**
- * Which commands a release carries out, as a number that grows with every release that adds a kind of command, or a field to
- * one. Who does not know a field drops it, does something else than the others, and nobody notices. So a command goes into
- * the log only if the members have agreed on a format that has it ({@link ClusterMembership#commandFormat}): the lowest that
- * any of them knows, and never a lower one than before. A release that does not know that format does not start.
+ * The version of the command set that a release can apply. It increases with each release that adds a command or a
+ * field, because a member that ignored an unknown field would silently diverge. A command is proposed only if the
+ * cluster's agreed format ({@link ClusterMembership#commandFormat}) includes it. The agreed format is the highest that
+ * all members support, and never decreases. A release that does not support it refuses to start.
  *
- * @param known the highest format that this release carries out
- * @param neededBy the lowest format that a {@link Command}, or a {@link
- *     io.garboard.core.command.MembershipChange}, can be carried out with. Any thread
+ * @param known the highest format that this release supports
+ * @param neededBy returns the lowest format that includes a {@link Command} or a
+ *     {@link io.garboard.core.command.MembershipChange}; thread-safe
  */
 public record CommandFormat(int known, ToIntFunction<MessageLite> neededBy) {
 
-    /** What every release knows. */
+    /** The command format that every release supports. */
     public static final int FIRST = 1;
 
-    /** With users and roles, and with downgrades. */
+    /** The command format that adds users, roles and downgrades. */
     private static final int SECOND = 2;
 
-    /** With backup marks. */
+    /** The command format that adds the {@code BackupMark} command. */
     public static final int THIRD = 3;
 
-    /** With the quota's reserve and prefix quotas. */
+    /** The command format that adds prefix quotas and the reserve above the storage quota. */
     public static final int FOURTH = 4;
 
-    /** With wildcards in encrypted prefixes. */
+    /** The command format that adds wildcards in encrypted prefixes. */
     public static final int FIFTH = 5;
 
-    /** This release's. */
+    /** The command format of this release. */
     public static final CommandFormat CURRENT = new CommandFormat(FIFTH, CommandFormat::formatOf);
 
     private static int formatOf(MessageLite entry) {

@@ -20,16 +20,12 @@ final class DowngradeJson {
 
     private DowngradeJson() {}
 
-    /** @param target a version; empty if the cluster is not to go down */
+    /** @param target the version to downgrade to; empty if no downgrade is enabled */
     static byte[] encode(String target) {
         return ("{\"target-version\":\"" + target + "\",\"enabled\":" + !target.isEmpty() + "}").getBytes(US_ASCII);
     }
 
-    /**
-     * The target; empty if there is none.
-     *
-     * @param row null if there is no such row
-     */
+    /** Returns the target version, or an empty string if the row is null or no downgrade is enabled. */
     static String decode(byte @Nullable [] row) throws StorageException {
         String target = "";
         boolean enabled = false;

@@ -5,11 +5,11 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a member's history began. Cluster and member ids cannot tell: they follow from flags, so a second restore or founding
- * repeats them. A component is 0 while it is unknown, and in data from earlier releases.
+ * Identifies the bootstrap or restore that a member's data comes from. Cluster and member ids cannot do that: they are
+ * derived from flags, so they repeat. A component is 0 while unknown, and in data from earlier releases.
  *
- * @param restoreDigest of the restored rows; equal on all machines that ran the same restore
- * @param nonce random; set by the log entry in which the first member publishes its name
+ * @param restoreDigest the digest of the restored rows; equal on all machines that ran the same restore
+ * @param nonce a random number, set by the log entry in which the first member publishes its name
  */
 public record HistoryOrigin(long restoreDigest, long nonce) {
 
@@ -17,7 +17,7 @@ public record HistoryOrigin(long restoreDigest, long nonce) {
 
     private static final Pattern TEXT = Pattern.compile("([0-9a-f]{1,16})-([0-9a-f]{1,16})");
 
-    /** The inverse of {@link #toString}; unknown for any other text. */
+    /** Parses the output of {@link #toString}. Returns {@link #UNKNOWN} for any other text. */
     public static HistoryOrigin parse(@Nullable String text) {
         Matcher parts = TEXT.matcher(text == null ? "" : text);
         return parts.matches()
@@ -26,7 +26,7 @@ public record HistoryOrigin(long restoreDigest, long nonce) {
                 : UNKNOWN;
     }
 
-    /** Whether the two certainly belong to different histories. */
+    /** Returns whether the two origins certainly come from different bootstraps or restores. */
     public boolean conflictsWith(HistoryOrigin other) {
         if (restoreDigest != 0 && other.restoreDigest != 0 && restoreDigest != other.restoreDigest) {
             return true;
@@ -34,7 +34,7 @@ public record HistoryOrigin(long restoreDigest, long nonce) {
         if (nonce != 0 && other.nonce != 0) {
             return nonce != other.nonce;
         }
-        // One was restored and has not run, and the other has run without a restore.
+        // The origins also conflict if one was restored and has not run, and the other has run without a restore.
         return (restoreDigest != 0 && other.restoreDigest == 0 && other.nonce != 0)
                 || (other.restoreDigest != 0 && restoreDigest == 0 && nonce != 0);
     }

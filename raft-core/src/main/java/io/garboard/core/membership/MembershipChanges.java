@@ -12,9 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Changes of who belongs to the cluster: what each must fulfil, and what it does. Depends on the applied members and the
- * change alone, so that every member comes to the same decision when it applies the entry; the member that is asked looks
- * beforehand too, to spare the log.
+ * Validates and applies membership changes. The outcome depends only on the applied membership and the change, so all
+ * members decide alike. The proposing member also validates first, to keep invalid changes out of the log.
  *
  * <p>Source: etcd's {@code server/etcdserver/api/membership/cluster.go}.
  */
@@ -24,7 +23,7 @@ public final class MembershipChanges {
 
     private MembershipChanges() {}
 
-    /** Null if the change is good. */
+    /** Returns the error that rejects the change, or null if the change is valid. */
     public static @Nullable EtcdError check(MembershipChange change, ClusterMembership cluster) {
         if (cluster.isRemoved(change.getMemberId())) {
             return EtcdError.MEMBER_NOT_FOUND;
@@ -66,15 +65,15 @@ public final class MembershipChanges {
     }
 
     /**
-     * Concurrent removals can each pass the strict check and leave no voter. This rule needs no {@link CommandFormat}: it
-     * differs from earlier releases only where they end the cluster.
+     * Refuses to remove the last voter, since concurrent removals can each pass the strict reconfiguration check. This
+     * needs no new {@link CommandFormat}: earlier releases differ only where they would destroy the cluster.
      */
     private static @Nullable EtcdError remove(ClusterMember member, ClusterMembership cluster) {
         boolean lastVoter = !member.learner() && cluster.voters().size() == 1;
         return lastVoter ? EtcdError.NOT_ENOUGH_STARTED_MEMBERS : null;
     }
 
-    /** Whether another member has one of these addresses. */
+    /** Returns whether another member has one of the change's peer URLs. */
     private static boolean taken(MembershipChange change, ClusterMembership cluster) {
         Set<String> wanted = new HashSet<>(change.getPeerUrlsList());
         return cluster.members().stream()
@@ -85,9 +84,9 @@ public final class MembershipChanges {
     }
 
     /**
-     * Applies a change, if it is still good: others may have come before it. Confined to the apply loop.
+     * Applies a change, unless earlier changes have made it invalid. Call on the apply loop.
      *
-     * @return why it is not; null if it was applied
+     * @return the error that rejects the change, or null if it was applied
      */
     public static @Nullable EtcdError apply(byte[] payload, ClusterMembership cluster) {
         MembershipChange change = parse(payload);

@@ -10,21 +10,17 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The peer URLs of a member as an operator gives them.
- *
- * <p>Source: etcd's {@code client/pkg/types/urls.go}.
- */
+/** Validates and normalizes peer URLs. Source: etcd's {@code client/pkg/types/urls.go}. */
 public final class PeerUrls {
 
     private static final Set<String> SCHEMES = Set.of("http", "https");
 
-    /** {@link URI#getHost} knows no underscores, nor a last label that starts with a digit. */
+    /** Replaces {@link URI#getHost}, which rejects underscores and a last label that starts with a digit. */
     private static final Pattern AUTHORITY = Pattern.compile("(?:.*@)?(?:\\[.+]|[^:@]+):0*(\\d{1,5})");
 
     private PeerUrls() {}
 
-    /** Sorted, without blanks around them; null if there is none, or one that no member can be reached at. */
+    /** Returns the URLs trimmed, sorted and deduplicated, or null if there are none or one is invalid. */
     public static @Nullable List<String> parse(List<String> given) {
         TreeSet<String> urls = new TreeSet<>();
         for (String url : given) {

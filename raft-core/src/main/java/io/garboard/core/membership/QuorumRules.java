@@ -4,8 +4,8 @@ import io.garboard.core.cluster.ClusterMember;
 import java.util.List;
 
 /**
- * Whether a change of membership would leave a majority of members that have ever started, or that work now: the arithmetic
- * of {@code --strict-reconfig-check}.
+ * The rules of {@code --strict-reconfig-check}: after a membership change, a majority of the voters must have started
+ * at least once, and a majority must be healthy.
  *
  * <p>Source: etcd's {@code server/etcdserver/api/membership/cluster.go} and {@code server/etcdserver/util.go}.
  */
@@ -16,14 +16,13 @@ public final class QuorumRules {
     public static boolean mayAddVoter(List<ClusterMember> voters) {
         int total = voters.size() + 1;
         int started = started(voters);
-        // With one member, a second one may be added even though both are needed from then on: there is no other way to
-        // grow.
+        // A single member may add a second, although the quorum then needs both: there is no other way to grow.
         return (started == 1 && total == 2) || started >= majority(total);
     }
 
     /**
-     * Whether those that work are a majority also with one more that does not: the new one is not there yet. A learner
-     * counts for this too, since it is to be a voter.
+     * Returns whether the healthy voters remain a majority after adding a member that is not running yet. This also
+     * applies to a new learner, since it is meant to become a voter. A single voter may always add a member.
      */
     public static boolean mayAddBeside(int voters, int healthy) {
         return voters == 1 || healthy >= majority(voters + 1);
@@ -35,7 +34,7 @@ public final class QuorumRules {
         return started(rest) >= majority(rest.size());
     }
 
-    /** The learner counts as started: that it keeps up is asked for elsewhere. */
+    /** Counts the learner as started. Whether it has caught up with the leader is checked elsewhere. */
     public static boolean mayPromote(List<ClusterMember> voters) {
         return started(voters) + 1 >= majority(voters.size() + 1);
     }

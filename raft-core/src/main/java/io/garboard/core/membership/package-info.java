@@ -1,4 +1,4 @@
-/** Who belongs to the cluster, and what each member says of itself. */
+/** The cluster's membership, identity and versions, and the rules for changing them. */
 @NullMarked
 package io.garboard.core.membership;
 

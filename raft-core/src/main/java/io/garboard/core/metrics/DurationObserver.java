@@ -4,7 +4,6 @@ package io.garboard.core.metrics;
 @FunctionalInterface
 public interface DurationObserver {
 
-    /** For callers that measure nothing. */
     DurationObserver NONE = durationNanos -> {};
 
     void observeNanos(long durationNanos);

@@ -3,7 +3,7 @@ package io.garboard.core.metrics;
 import io.garboard.core.command.AuthChange;
 import io.garboard.core.command.Command;
 
-/** The label of a command in metrics: etcd's, where etcd has the command. */
+/** Maps commands to their metric labels. Commands that etcd also has use etcd's label. */
 public final class OperationNames {
 
     private OperationNames() {}

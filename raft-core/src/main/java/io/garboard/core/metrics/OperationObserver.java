@@ -1,25 +1,23 @@
 package io.garboard.core.metrics;
 
-/** Hears what a member does. Called from core loops, so it must be quick and must not throw. */
+/** Receives measurements of a member's operations. Called from core loops, so it must be quick and must not throw. */
 public interface OperationObserver {
 
-    /** For callers that measure nothing. */
     OperationObserver NONE = new OperationObserver() {};
 
-    /** A request of this member was answered, after any wait for the log or the read index. */
+    /** Records a completed request to this member. The duration includes waiting for Raft or the read index. */
     default void answered(String operation, boolean success, long nanos) {}
 
-    /** A committed command was executed, whichever member proposed it. */
+    /** Records the execution of a committed command, whichever member proposed it. */
     default void applied(String operation, boolean success, long nanos) {}
 
-    /** A range was read from the store. */
     default void rangeRead(boolean success, long nanos) {}
 
     default void leaseGranted(long ttlSeconds) {}
 
-    /** A step of a compaction kept the apply loop busy. */
+    /** Records how long one compaction step occupied the apply loop. */
     default void compactionStep(long nanos) {}
 
-    /** A compaction has deleted its last row, this long after its first step began. */
+    /** Records the duration of a compaction, from its first step until its last row was deleted. */
     default void compacted(long nanos) {}
 }

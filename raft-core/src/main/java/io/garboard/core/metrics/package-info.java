@@ -1,4 +1,4 @@
-/** Ports through which the core reports what it measures; the proxy binds them to a registry. */
+/** Interfaces through which the core reports measurements. The proxy module binds them to a metrics registry. */
 @NullMarked
 package io.garboard.core.metrics;
 

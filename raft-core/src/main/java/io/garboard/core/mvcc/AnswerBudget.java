@@ -6,31 +6,31 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How much may be read for an answer that is put together on the heap. When that is used up nothing more is read for it,
- * and whoever puts it together drops it.
+ * Limits how much may be read for a response that is built on the heap. Once the budget is exceeded, nothing more is
+ * read, and the caller discards the response.
  *
- * <p>Made for one answer after the other, each of which is ended by {@link #end}. Confined to one thread.
+ * <p>Reusable: call {@link #end} after each response. Confined to one thread.
  */
 public final class AnswerBudget {
 
-    /** A request on its way takes as much: so little is not worth counting. */
+    /** The bytes of each response that are not charged to the pool. Any in-flight request takes about as much. */
     private static final long UNCOUNTED_BYTES = 4096;
 
-    /** What a row takes beside its own bytes: the array's header, what wraps it, its places in lists. */
+    /** The heap overhead of a retained row: the array header, its wrapper and its list slots. */
     private static final int KEPT_ROW_BYTES = 64;
 
-    /** Finding a row takes as long as copying so much. */
+    /** The cost of a row lookup, expressed as the bytes that could be copied in the same time. */
     private static final int READ_ROW_BYTES = 256;
 
-    /** A response of its own, which may have found nothing. */
+    /** The fixed cost of a range response, even an empty one. */
     private static final int RANGE_BYTES = 256;
 
-    /** Where a key's row is; also what looking at a key takes, in the time of a copy. */
+    /** The size of a key's row address. Also the cost of visiting a key, as the bytes copied in the same time. */
     private static final int KEY_BYTES = 16;
 
     private final @Nullable Pool pool;
     private final boolean othersWait;
-    /** Of the pool. */
+    /** The bytes that the current response has taken from the pool. */
     private long takenBytes;
 
     private long leftBytes = UNCOUNTED_BYTES;
@@ -42,24 +42,23 @@ public final class AnswerBudget {
         this.othersWait = othersWait;
     }
 
-    /** For a thread that keeps nobody waiting: what counts is what stays in memory. */
+    /** Returns a budget that counts only retained bytes, for a thread that blocks no other request. */
     public static AnswerBudget ofReader(Pool pool) {
         return new AnswerBudget(pool, false);
     }
 
-    /** For the apply loop: everything that is read counts as if it stayed, since all others wait meanwhile. */
+    /** Returns a budget that counts all bytes read, retained or not, since the apply loop blocks other requests. */
     public static AnswerBudget ofApplyLoop(Pool pool) {
         return new AnswerBudget(pool, true);
     }
 
-    /** For commands whose answer nobody waits for: nothing is read for them. */
+    /** Returns a budget that allows no reads, for commands whose response no caller waits for. */
     public static AnswerBudget ofNobody() {
         return new AnswerBudget(null, true);
     }
 
-    // ---- while the answer is put together ----
 
-    /** Whether to read something that only the answer needs. */
+    /** Returns whether the caller may read data that only the response needs. */
     boolean allowsRead() {
         if (pool == null) {
             leftOut++;
@@ -67,31 +66,31 @@ public final class AnswerBudget {
         return pool != null && !exceeded;
     }
 
-    /** Counts a range, whatever it finds. */
+    /** Charges the fixed cost of a range, even if the range is empty. */
     void countRange() {
         take(RANGE_BYTES);
     }
 
-    /** Counts a row that was read, and what of it stays. */
+    /** Charges for a row that was read, of which the response retains {@code kept}. */
     void countRow(byte[] read, byte[] kept) {
         take(othersWait ? READ_ROW_BYTES + read.length : KEPT_ROW_BYTES + kept.length);
     }
 
-    /** Counts a row that was read in vain. */
+    /** Charges for a row that was read but is not part of the response. */
     void countUnwanted(byte[] read) {
         if (othersWait) {
             take(READ_ROW_BYTES + read.length);
         }
     }
 
-    /** A row that was counted does not stay after all. */
+    /** Refunds the memory of a charged row that the response no longer retains. */
     void dropRow(byte[] kept) {
         if (!othersWait) {
             leftBytes += KEPT_ROW_BYTES + kept.length;
         }
     }
 
-    /** Counts a key that was looked at. */
+    /** Charges for a key that was visited in the index. */
     void countKey(boolean isKept) {
         if (othersWait || isKept) {
             take(KEY_BYTES);
@@ -106,7 +105,7 @@ public final class AnswerBudget {
     }
 
     private void takeMore() {
-        // Some more than is needed, so that a long answer does not ask for every row.
+        // Take more than is needed, so that a large response does not go to the pool for every row.
         long moreBytes = takenBytes / 8 - leftBytes;
         if (pool != null && pool.take(takenBytes, moreBytes)) {
             takenBytes += moreBytes;
@@ -115,20 +114,19 @@ public final class AnswerBudget {
         }
         exceeded = true;
         if (pool != null && takenBytes <= Pool.SHORT_BYTES) {
-            // That was of the share of short answers, which is for those that stay short.
+            // Release now: these bytes may come from the share reserved for responses that stay small.
             pool.giveBack(takenBytes);
             takenBytes = 0;
         }
     }
 
-    /** Whether the answer lacks something because it would have been too long. */
+    /** Returns whether the response is incomplete because it exceeded the budget. */
     public boolean isExceeded() {
         return exceeded;
     }
 
-    // ---- when it is complete ----
 
-    /** What was read is dropped, and the same answer begun anew. */
+    /** Releases everything charged so far, so that the response can be built again. */
     void restart() {
         Runnable giveBack = end();
         if (giveBack != null) {
@@ -137,9 +135,8 @@ public final class AnswerBudget {
     }
 
     /**
-     * Ends the answer: the next one begins anew.
-     *
-     * @return gives back the memory that the answer takes, once it is gone; null if that is not worth counting. Any thread
+     * Resets the budget for the next response. Returns a task to run, on any thread, once the finished response is no
+     * longer held: it releases the memory to the pool. Returns null if there is nothing to release.
      */
     public @Nullable Runnable end() {
         leftBytes = UNCOUNTED_BYTES;
@@ -153,17 +150,17 @@ public final class AnswerBudget {
         return () -> from.giveBack(bytes);
     }
 
-    /** How many reads there would have been for answers that nobody waits for. */
+    /** Returns the number of reads that were skipped because no caller waited for the response. */
     public long leftOut() {
         return leftOut;
     }
 
     /**
-     * The memory that all answers of a member share, from when they are begun until they are on their way. Any thread.
+     * The memory that all responses of a member share until they are sent. Thread-safe.
      *
-     * <p>No answer may take more than it leaves, so that there is always room for another one; and a quarter is for short
-     * ones alone. (Shared buffers of network switches are divided like this: Choudhury and Hahne, "Dynamic queue length
-     * thresholds".)
+     * <p>A quarter is reserved for small responses. Of the rest, a response may not take more than it leaves free, so
+     * there is always room for another. (Network switches divide their buffers like this: Choudhury and Hahne, "Dynamic
+     * queue length thresholds".)
      */
     public static final class Pool {
 
@@ -174,7 +171,7 @@ public final class AnswerBudget {
         private final AtomicLong freeBytes;
         private final HeapBudget heap;
 
-        /** @param sizeBytes the longest answer takes three eighths of it */
+        /** @param sizeBytes the pool's capacity; a single response may take up to three eighths of it */
         public Pool(long sizeBytes) {
             this(sizeBytes, HeapBudget.unlimited());
         }
@@ -187,7 +184,7 @@ public final class AnswerBudget {
             heap.charge(Part.REQUESTS, this::takenBytes);
         }
 
-        /** Takes more for an answer that has taken {@code takenBytes} already; returns whether there is room. */
+        /** Reserves more memory for a response that already holds {@code takenBytes}; false if there is no room. */
         private boolean take(long takenBytes, long moreBytes) {
             long grownBytes = takenBytes + moreBytes;
 
@@ -215,7 +212,6 @@ public final class AnswerBudget {
             return sizeBytes - freeBytes.get();
         }
 
-        /** What no answer has taken. */
         public long freeBytes() {
             return freeBytes.get();
         }

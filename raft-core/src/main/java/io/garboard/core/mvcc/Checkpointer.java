@@ -15,19 +15,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes {@link IndexCheckpoint}s, a block at a time between batches. The blocks reach the engine in order with the rows, so the
- * engine has every row that a block mentions. Confined to the apply loop.
+ * Writes {@link IndexCheckpoint}s, one block at a time between apply batches. Blocks are committed in order with the
+ * rows, so the backend has every row that a block refers to. Confined to the apply loop.
  */
 final class Checkpointer {
 
     private static final Logger LOG = LoggerFactory.getLogger(Checkpointer.class);
 
-    /** Less than a millisecond of work. */
+    /** The target block size, which takes less than a millisecond to write. */
     private static final int BLOCK_BYTES = 32 << 10;
 
     private static final int COMMIT_BYTES = 4 << 20;
 
-    /** Reading a row at startup costs about as much as loading ten from a checkpoint. */
+    /**
+     * A checkpoint is due after one change per this many checkpointed rows, because reading one row at startup costs
+     * about as much as loading ten from a checkpoint.
+     */
     private static final int ROWS_PER_CHANGE = 10;
 
     private static final ByteString NO_END = ByteString.copyFrom(new byte[1]);
@@ -37,12 +40,12 @@ final class Checkpointer {
     /** The numbers of the stored blocks, ascending. */
     private final Deque<Long> blocks;
 
-    /** The one being written, else the last one. */
+    /** The checkpoint being written, or else the latest one. */
     private IndexCheckpoint current;
 
     private long changesAtStart;
 
-    /** Where the next block begins; null between checkpoints. */
+    /** The first key of the next block; null while no checkpoint is being written. */
     private @Nullable ByteString nextKey;
 
     private boolean failed;
@@ -61,7 +64,7 @@ final class Checkpointer {
         return nextKey != null && advance(storage, rowsMin);
     }
 
-    /** Writes a whole checkpoint straight to an engine that has all rows. A failure only makes the next start slower. */
+    /** Writes a full checkpoint directly to a backend that has all rows. A failure only slows the next startup. */
     void writeAll(StateMachineStorage engine, long finishedCompactRevision) {
         WriteBatch batch = new WriteBatch();
         RowWriter writer = new RowWriter() {
@@ -84,12 +87,15 @@ final class Checkpointer {
                 }
             }
         } catch (StorageException | RuntimeException e) {
-            // A broken engine must still be closed.
+            // Do not rethrow: the caller must still close a broken backend.
             LOG.warn("failed to persist the key index, the next start will read more rows: {}", e.getMessage());
         }
     }
 
-    /** A rewritten row has another size but no new revision, so startup would not correct the checkpoint's. */
+    /**
+     * Deletes the checkpoint before a row is rewritten. The row changes size without getting a new revision, so startup
+     * would not correct the size in the checkpoint.
+     */
     void invalidate(RowWriter storage) {
         if (!blocks.isEmpty()) {
             IndexCheckpoint.deleteHeader(storage);
@@ -99,7 +105,7 @@ final class Checkpointer {
         }
     }
 
-    /** Forgets a checkpoint of fewer rows, and returns whether it did. */
+    /** Forgets the checkpoint if it covers fewer than {@code rowsMin} rows, and returns whether it did. */
     boolean forgetIfBelow(int rowsMin) {
         if (current.rows() >= rowsMin) {
             return false;
@@ -136,11 +142,12 @@ final class Checkpointer {
         if (current.revision() == 0) {
             return Math.max(index.changes(), index.entries()) >= rowsMin;
         }
-        // kube-apiserver compacts to the revision that it saw at its previous compaction, which never passes this one.
+        // Checkpoint after each compaction. kube-apiserver compacts to the revision that it saw at its previous
+        // compaction, so its next one will not invalidate the new checkpoint.
         if (finishedCompactRevision != current.compactRevision()) {
             return true;
         }
-        // Changes are counted from startup; revisions cover the time before.
+        // The change counter restarts with the process, so the revision difference covers earlier changes.
         long changes =
                 Math.max(index.changes() - changesAtStart, index.published().revision() - current.revision());
         return !failed && changes >= Math.max(rowsMin, current.rows() / ROWS_PER_CHANGE);

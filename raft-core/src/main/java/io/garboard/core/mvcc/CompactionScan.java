@@ -20,19 +20,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The reading half of a compaction: walks the rows up to the compacted revision and says which are obsolete. If it need
- * not read them all, it takes them from {@link ObsoleteRevisions}.
+ * The read side of a compaction: scans the rows up to the compacted revision and finds the obsolete ones. If a full
+ * scan is not required, it gets them from {@link ObsoleteRevisions}.
  *
- * <p>The first chunk is read by the apply loop, with {@link #first}. After that the walk runs ahead of {@link #poll} in the
- * background, by a bounded number of chunks: when those are ready it pauses. It need not be the apply loop that reads,
- * since which rows go was settled when the revision was compacted: whatever is written meanwhile is beyond it, and what the
- * apply loop drops from the index are revisions that go anyway.
+ * <p>The apply loop reads the first chunk with {@link #first}. The scan then runs in the background, a bounded number
+ * of chunks ahead of {@link #poll}. This is safe because the set of obsolete rows is fixed: concurrent writes have
+ * later revisions, and the apply loop drops only obsolete revisions from the index.
  *
- * <p>All methods belong to the apply loop; the walk belongs to whichever background task holds {@link #running}.
+ * <p>Call all methods on the apply loop. The background task that holds {@link #running} owns the scan state.
  */
 final class CompactionScan {
 
-    /** A row that goes, and whose it is: null if the index is not to drop anything yet, or has dropped the key. The array must not be changed. */
+    /**
+     * A row to delete, and the index entry of its key. The entry is null if it must not be compacted yet, or has
+     * already been removed. The array must not be modified.
+     */
     static final class ObsoleteRow {
         final byte[] rowKey;
         final @Nullable KeyEntry entry;
@@ -43,18 +45,14 @@ final class CompactionScan {
         }
     }
 
-    /**
-     * What a stretch of the walk found.
-     *
-     * @param isLast whether the walk has come to its end
-     */
+    /** The obsolete rows found by one part of the scan, and whether the scan has finished. */
     record Chunk(List<ObsoleteRow> obsolete, boolean isLast) {}
 
     private static final Logger LOG = LoggerFactory.getLogger(CompactionScan.class);
 
     private static final int CHUNKS_READY_MAX = 8;
 
-    /** Rows read through one engine view, so that none stays open for long. */
+    /** The most rows read through one backend view, so that no view stays open for long. */
     private static final int ROWS_PER_CHUNK_MAX = 10_000;
 
     private final BufferedStorage storage;
@@ -69,24 +67,24 @@ final class CompactionScan {
     private volatile boolean done;
     private volatile @Nullable StorageException failure;
 
-    // ---- the walk's ----
+    // Scan state, owned by the thread that is currently scanning.
 
     private final KeyValueRow fields = new KeyValueRow();
     private final KeyValueRow.Buffer row = new KeyValueRow.Buffer();
     private final @Nullable ObsoleteRevisions indexed;
     private @Nullable RowHasher hasher;
-    /** Whether a row could not be hashed: then there is no hash at the end. */
+    /** Whether a row could not be hashed, in which case the compaction yields no hash. */
     private boolean unreadable;
 
     private byte[] next = new byte[0];
 
     /**
-     * Prepares a walk.
+     * Prepares a scan.
      *
-     * @param index as it is when or after the revision was compacted
-     * @param previous the revision compacted before; -1 if none
-     * @param plainRows what is hashed in place of the stored rows
-     * @param obsoleteMax the most rows of a chunk
+     * @param index a snapshot taken when or after the revision was compacted
+     * @param previous the previously compacted revision; -1 if none
+     * @param plainRows decrypts rows for hashing
+     * @param obsoleteMax the maximum number of obsolete rows per chunk
      */
     CompactionScan(
             BufferedStorage storage,
@@ -105,20 +103,20 @@ final class CompactionScan {
         this.obsoleteMax = obsoleteMax;
     }
 
-    /** Reads the first rows, as many as may be obsolete. Before {@link #poll}. */
+    /** Returns the first chunk, reading at most {@link #obsoleteMax} rows. Call before {@link #poll}. */
     Chunk first() throws StorageException {
         return indexed == null ? read(obsoleteMax) : new Chunk(List.of(), false);
     }
 
-    /** Whether {@link #poll} would give a chunk. */
+    /** Returns whether {@link #poll} would return a chunk. */
     boolean isReady() {
         return !ready.isEmpty();
     }
 
     /**
-     * The next chunk, or null if it is not there yet. Sees to it that the walk goes on.
+     * Returns the next chunk, or null if it is not ready yet, and resumes the background scan if that has paused.
      *
-     * @throws StorageException what ended the walk
+     * @throws StorageException if the scan failed
      */
     @Nullable
     Chunk poll() throws StorageException {
@@ -133,13 +131,12 @@ final class CompactionScan {
         return chunk;
     }
 
-    /** The hash that etcd takes on the way, once the walk is at its end; null if a row was not read, or cannot be hashed. */
+    /** Returns etcd's compaction hash after the scan has finished; null if a row was skipped or unreadable. */
     @Nullable
     KvHash hash() throws StorageException {
         return unreadable || indexed != null ? null : hasher().hash();
     }
 
-    // ---- the walk ----
 
     private void readAhead() {
         try {
@@ -163,7 +160,10 @@ final class CompactionScan {
         done = true;
     }
 
-    /** The commit that deletes a row reads it. It must find it cached, since writes queue behind it. */
+    /**
+     * Returns the next chunk of obsolete rows from the index, and reads them to warm the cache. The backend commit that
+     * deletes a row reads it too, and must not wait for the disk, since writes queue behind that commit.
+     */
     private Chunk readObsolete(ObsoleteRevisions revisions) throws StorageException {
         List<ObsoleteRow> obsolete = revisions.next(Math.min(obsoleteMax, ROWS_PER_CHUNK_MAX));
         try (RowReader rows = storage.readWaiting()) {
@@ -173,7 +173,7 @@ final class CompactionScan {
         return new Chunk(obsolete, revisions.isDone());
     }
 
-    /** Walks on, until {@code rowsMax} rows are read or {@link #obsoleteMax} of them must go. */
+    /** Continues the scan until {@code rowsMax} rows are read or {@link #obsoleteMax} obsolete ones are found. */
     private Chunk read(int rowsMax) throws StorageException {
         List<ObsoleteRow> obsolete = new ArrayList<>();
         try (RowReader rows = storage.readWaiting();
@@ -192,7 +192,7 @@ final class CompactionScan {
         return new Chunk(obsolete, false);
     }
 
-    /** Looks at the row in the buffer. */
+    /** Hashes the buffered row, and adds it to {@code obsolete} unless the compaction keeps it. */
     private void visit(byte[] rowKey, List<ObsoleteRow> obsolete) throws StorageException {
         KeyEntry entry = index.find(fields.read(row).key());
         boolean kept = HashKv.isLatest(entry, rowKey, revision)
@@ -224,7 +224,7 @@ final class CompactionScan {
         return current;
     }
 
-    /** Whether no key has a row that is kept: none is alive, and none was deleted at the very revision. */
+    /** Returns whether the compaction keeps no row: no key is live at its revision, or was deleted exactly at it. */
     private boolean keepsNothing() throws StorageException {
         if (index.count(KeyRange.ALL, revision) > 0) {
             return false;

@@ -13,15 +13,15 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deletes the rows that compacted revisions leave behind, a bounded step at a time, and drops them from the index in the
- * same step. Confined to the apply loop, between batches; the reading ahead is done in the background.
+ * Deletes the rows that a compaction makes obsolete, in bounded steps that also drop them from the index. Confined to
+ * the apply loop, between batches; rows are read ahead in the background.
  *
- * <p>Kept is each key's newest row at or before the compacted revision, unless it marks a deletion before that revision.
- * Rows go in the order of their revisions. All rows up to the compacted revision are read only for the hash that etcd takes on
- * the way, or after a restart, when the index may have dropped rows that are still stored.
+ * <p>Each key keeps its newest row at or before the compacted revision, unless that row is a tombstone before that
+ * revision. Rows are deleted in revision order. All rows up to the compacted revision are read only to compute etcd's
+ * compaction hash, or after a restart, when the index may have dropped rows that are still stored.
  *
- * <p>The meta table says what has been asked for ({@code scheduledCompactRev}) and what is done
- * ({@code finishedCompactRev}); after a restart in between, the walk starts again.
+ * <p>The meta table records the requested revision ({@code scheduledCompactRev}) and the completed one
+ * ({@code finishedCompactRev}). If they differ after a restart, the scan starts again.
  *
  * <p>Source: etcd's {@code server/storage/mvcc/kvstore_compaction.go}.
  */
@@ -30,10 +30,10 @@ final class Compactor {
     static final byte[] SCHEDULED = "scheduledCompactRev".getBytes(US_ASCII);
     static final byte[] FINISHED = "finishedCompactRev".getBytes(US_ASCII);
 
-    /** Compactions waiting; beyond it, waiting ones are taken together, and the hashes in between are not taken. */
+    /** The most queued compactions. Further ones are merged into the last, which records no hash. */
     private static final int TASKS_MAX = 8;
 
-    /** A compaction; {@code hashed} says whether its hash is remembered: not if another was under way before it. */
+    /** A queued compaction. Its hash is recorded ({@code hashed}) only if no other compaction was in progress. */
     private record Task(long previous, long revision, boolean hashed, boolean resumed) {}
 
     private final BufferedStorage storage;
@@ -44,7 +44,7 @@ final class Compactor {
     private @Nullable CompactionScan scan;
     private volatile long finishedRevision = -1;
 
-    /** Larger stores are compacted without a hash. */
+    /** Stores larger than this are compacted without computing a hash. */
     volatile long hashedBytesMax = Long.MAX_VALUE;
 
     Compactor(BufferedStorage storage, KeyIndex index, HashKv hashes, MvccCounters counters) {
@@ -54,7 +54,7 @@ final class Compactor {
         this.counters = counters;
     }
 
-    /** The newest revision whose compaction has deleted all its rows; -1 before the first. Any thread. */
+    /** Returns the revision of the latest compaction that has deleted all its rows, or -1. Thread-safe. */
     long finishedRevision() {
         return finishedRevision;
     }
@@ -63,7 +63,7 @@ final class Compactor {
         return tasks.isEmpty();
     }
 
-    /** Asks for a compaction; {@code previous} is the revision compacted before, -1 if none. */
+    /** Schedules a compaction. {@code previous} is the previously compacted revision, or -1. */
     void schedule(long previous, long revision) {
         storage.put(Tables.META, SCHEDULED, Revision.key(revision, 0));
         if (tasks.size() >= TASKS_MAX) {
@@ -74,7 +74,7 @@ final class Compactor {
         }
     }
 
-    /** Forgets what it was at, and goes on with what the rows say, if a compaction was interrupted. */
+    /** Discards the queued compactions, and resumes the loaded state's interrupted compaction, if any. */
     void restart(LoadedKeySpace loaded) {
         tasks.clear();
         scan = null;
@@ -85,10 +85,10 @@ final class Compactor {
     }
 
     /**
-     * Deletes up to {@code rowsMax} rows: of the first {@code rowsMax} rows at once, so that a small compaction is through
-     * with one step; after that, those that have been found in the background.
+     * Deletes up to {@code rowsMax} obsolete rows. The first step of a full scan reads its rows directly, so that a
+     * small compaction finishes in one step. Other rows are found in the background.
      *
-     * @return whether another step would find something to do right now
+     * @return whether another step has work to do immediately
      */
     boolean step(int rowsMax) throws StorageException {
         Task task = tasks.peekFirst();

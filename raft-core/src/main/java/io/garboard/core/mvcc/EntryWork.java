@@ -1,26 +1,26 @@
 package io.garboard.core.mvcc;
 
 /**
- * What the commands of one log entry make the members do beyond their own size. A few bytes can ask for hours of comparing,
- * or for copies that no memory holds, and the log would ask for it again at every start. So there is an end to it.
+ * Limits the comparing and copying that the commands of one log entry may cause. Otherwise a few bytes could demand
+ * hours of comparisons or more copies than fit in memory, and the WAL would replay them at every startup.
  *
- * <p>The end is part of what the log means. It depends on the entry and the state alone, so all members refuse the same
- * commands, and its figures can never be changed. Confined to one thread.
+ * <p>The limits are part of the log's semantics, so their values must never change. The outcome depends only on the
+ * entry and the state, so all members refuse the same commands. Confined to one thread.
  */
 final class EntryWork {
 
-    /** Some seconds' work: every value of a store of 4 GB, compared once. */
+    /** The comparison limit per log entry. It allows comparing every value of a 4 GB store, which takes seconds. */
     private static final long COMPARED_BYTES_MAX = 1L << 32;
 
-    /** Finding a row takes as long as comparing so many bytes, and looking at a key as long as so many. */
+    /** The costs of looking up a row and of visiting a key, as the bytes that can be compared in the same time. */
     private static final int ROW_BYTES = 1024;
 
     private static final int KEY_BYTES = 64;
 
-    /** They wait in memory until the engine has them. */
+    /** The copy limit per log entry. Copied values stay in memory until the backend commits them. */
     private static final long COPIED_BYTES_MAX = 16L << 20;
 
-    /** A command that asks for so little is not refused for what others of its entry ask for. */
+    /** A command that compares at most this much is allowed even if its log entry has exceeded the limit. */
     private static final long COMPARED_BYTES_FREE = 4L << 20;
 
     private static final long COPIED_BYTES_FREE = 16L << 10;
@@ -30,24 +30,22 @@ final class EntryWork {
     private long comparedByCommand;
     private long copiedByCommand;
 
-    /** The commands from now on are another entry's. */
     void beginEntry() {
         comparedBytes = 0;
         copiedBytes = 0;
     }
 
-    /** What comes now is asked for by another command. */
     void beginCommand() {
         comparedByCommand = 0;
         copiedByCommand = 0;
     }
 
-    /** So many keys are going to be compared; returns whether they may. */
+    /** Charges for comparing this many keys, and returns whether the limit allows it. */
     boolean mayCompare(long keys) {
         return compare(keys * KEY_BYTES);
     }
 
-    /** A value is going to be compared; returns whether it may. */
+    /** Charges for comparing a row's value, and returns whether the limit allows it. */
     boolean mayCompare(byte[] row) {
         return compare(ROW_BYTES + (long) row.length);
     }
@@ -59,8 +57,8 @@ final class EntryWork {
     }
 
     /**
-     * A value that is there is going to be put once more; returns whether it may. The first of an entry may, whatever its
-     * size.
+     * Charges for copying a stored value for a put with {@code ignore_value}, and returns whether the limit allows it.
+     * The first copy of a log entry is allowed whatever its size.
      */
     boolean mayCopy(byte[] row) {
         boolean fits = copiedBytes <= COPIED_BYTES_MAX;

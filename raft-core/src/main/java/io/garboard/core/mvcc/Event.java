@@ -4,13 +4,11 @@ import io.garboard.core.row.Revision;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One change of one key, as watchers will see it.
- *
- * <p>Immutable; shared between threads. The arrays are the stored ones and must not be changed.
+ * A change to one key, as delivered to watchers. Immutable and thread-safe. The arrays are shared with the store and
+ * must not be modified.
  */
 public final class Event {
 
-    /** etcd's two kinds of event. */
     public enum Type {
         PUT,
         DELETE
@@ -23,9 +21,8 @@ public final class Event {
     private final int previousBytes;
 
     /**
-     * @param row encoded {@code mvccpb.KeyValue} as the watcher gets it: the whole row for a put; key and mod_revision
-     *     alone for a delete
-     * @param previous where the key's previous row is stored, or null if the key did not exist before
+     * @param row the encoded {@code mvccpb.KeyValue}: the whole row for a put, only key and mod_revision for a delete
+     * @param previous the revision of the key's previous row, or null if the key did not exist
      */
     public Event(Type type, byte[] key, byte[] row, @Nullable Revision previous) {
         this(type, key, row, previous, 0);
@@ -39,7 +36,7 @@ public final class Event {
         this.previous = previous;
     }
 
-    /** The heap that the event of a key's deletion takes. */
+    /** Returns the estimated heap size of a DELETE event for the key. */
     static long deletionHeapBytes(byte[] key) {
         return 128L + key.length;
     }
@@ -56,7 +53,7 @@ public final class Event {
         return row;
     }
 
-    /** The revision at which the previous row is stored; whether it still is there depends on compaction. */
+    /** Returns the revision of the key's previous row, which may have been compacted; null if there was none. */
     public @Nullable Revision previous() {
         return previous;
     }

@@ -6,15 +6,15 @@ import io.garboard.spi.storage.StorageException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Reads past changes back, for watchers that start in the past or have fallen behind. Any thread. */
+/** Reads past events, for watchers that start in the past or have fallen behind. Thread-safe. */
 public interface EventHistory {
 
     /**
-     * A batch of history.
+     * A batch of past events.
      *
-     * @param changes ascending; every change from the asked revision up to and including {@code lastRevision}
-     * @param lastRevision how far it reaches: at most the current revision
-     * @param oversized whether it is empty because the asked revision deletes too many keys to be held in memory
+     * @param changes every change from the requested revision through {@code lastRevision}, ascending
+     * @param lastRevision the last revision covered; at most the current revision
+     * @param oversized whether the batch is empty because the requested revision deletes too many keys to fit in memory
      */
     record Batch(List<RevisionEvents> changes, long lastRevision, boolean oversized) {
 
@@ -30,19 +30,19 @@ public interface EventHistory {
     /** The revision that readers see now. */
     long currentRevision();
 
-    /** The revision below which history is gone; -1 if nothing was ever compacted. It can itself still be read. */
+    /** Returns the compacted revision, which is the oldest that can be read; -1 if nothing was ever compacted. */
     long compactedRevision();
 
     /**
-     * Reads the changes from {@code fromRevision} on, whole revisions, until {@code revisionsMax} of them or about
-     * {@code bytesMax} are read or the current revision is reached.
+     * Reads whole revisions from {@code fromRevision} on. Stops after {@code revisionsMax} revisions, after about
+     * {@code bytesMax} bytes, or at the current revision.
      *
      * @return null if {@code fromRevision} is below the compacted revision ({@link EtcdError#COMPACTED})
      */
     @Nullable
     Batch read(long fromRevision, int revisionsMax, long bytesMax) throws StorageException;
 
-    /** Reads the part of one revision that falls into a range; null if the revision is compacted. */
+    /** Reads one revision's events for the keys in a range. Returns null if the revision is compacted. */
     @Nullable
     Batch read(long revision, KeyRange range) throws StorageException;
 

@@ -25,10 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Hashes of the key space up to a revision, and the hashes that compactions took on their way, of which the newest
- * {@value #REMEMBERED} are remembered and served for their revision. Any thread.
- *
- * <p>Computing one reads all rows: run it on a read thread.
+ * Computes hashes of the key space up to a revision, and caches the hashes of the last {@value #REMEMBERED}
+ * compactions. Thread-safe. Computing a hash reads all rows, so do it on a read thread.
  */
 final class HashKv {
 
@@ -36,7 +34,7 @@ final class HashKv {
 
     static final int REMEMBERED = 10;
 
-    /** Rows read through one engine view, so that none stays open for long. */
+    /** The most rows read through one backend view, so that no view stays open for long. */
     private static final int ROWS_PER_VIEW = 10_000;
 
     private final BufferedStorage storage;
@@ -73,19 +71,15 @@ final class HashKv {
         }
     }
 
-    /**
-     * What etcd answers.
-     *
-     * @param revision 0 for the current one
-     */
+    /** Returns the hash that etcd's HashKV would return. Revision 0 means the current revision. */
     Result<KvHash> at(long revision) throws StorageException {
         KvHash known = remembered(revision);
         return known != null ? Result.of(known) : computed(revision, true);
     }
 
     /**
-     * What members compare with each other: where no key is alive, etcd's hash covers what a compaction is about to delete,
-     * and how far that is differs from member to member. This one never does.
+     * Returns a hash that members can compare with each other. If no key is live, etcd's hash includes rows that a
+     * compaction has yet to delete, and those differ between members. This hash always excludes them.
      */
     Result<KvHash> comparable(long revision) throws StorageException {
         return computed(revision, false);
@@ -93,7 +87,7 @@ final class HashKv {
 
     private Result<KvHash> computed(long revision, boolean asEtcd) throws StorageException {
         while (true) {
-            // In this order: the index is never behind the compacted revision then.
+            // Read the compacted revision first, so that the snapshot is never older than it.
             long compacted = index.compactedRevision();
             IndexSnapshot snapshot = index.published();
             if (revision > 0 && revision < compacted) {
@@ -109,7 +103,7 @@ final class HashKv {
                 LOG.warn("failed to hash the key space: {}", e.getMessage());
                 return Result.failed(e.error());
             }
-            // A compaction that came in between has taken rows that this hash was to count.
+            // Retry if a concurrent compaction may have deleted rows that belong in the hash.
             if (index.compactedRevision() == compacted) {
                 return Result.of(hash);
             }
@@ -135,7 +129,7 @@ final class HashKv {
         return hasher.hash();
     }
 
-    /** Hashes the rows of one view. Returns where to go on, or null at the end. */
+    /** Hashes rows through one backend view. Returns the row key to resume at, or null at the end. */
     private byte @Nullable [] hashRows(RowHasher hasher, IndexSnapshot snapshot, long revision, byte[] from, byte[] end)
             throws StorageException, UnreadableRowException {
         KeyValueRow fields = new KeyValueRow();
@@ -159,8 +153,8 @@ final class HashKv {
     }
 
     /**
-     * The comparable hash of a state that nobody uses, whose rows end at a revision, as if it had been compacted at another:
-     * all rows that such a compaction would take may still be there.
+     * Returns the {@link #comparable} hash of an offline store whose rows end at {@code revision}, as if it were
+     * compacted at {@code compacted}. Rows that such a compaction would delete may still be present.
      */
     static KvHash of(ReadView view, long compacted, long revision, RowDecryptor plainRows, KeptRows kept)
             throws StorageException, UnreadableRowException {
@@ -181,7 +175,7 @@ final class HashKv {
         return hasher.hash();
     }
 
-    /** Whether the row is the key's state at the revision. */
+    /** Returns whether {@code rowKey} is the key's newest row at or before the revision. */
     static boolean isLatest(@Nullable KeyEntry entry, byte[] rowKey, long revision) {
         if (entry == null) {
             return false;
@@ -195,7 +189,7 @@ final class HashKv {
 
     /**
      * Hashes rows of the key table as etcd does: CRC-32C over {@code "key"}, then over each row's key and value in
-     * order, but for rows that a finished compaction would not have left behind.
+     * order, skipping rows that a finished compaction would have deleted.
      *
      * <p>Source: etcd's {@code server/storage/mvcc/hash.go}.
      */
@@ -208,10 +202,8 @@ final class HashKv {
         private final RowDecryptor plainRows;
 
         /**
-         * Starts a hash.
-         *
-         * @param nothingKept whether no key is kept at all, and the hash is to be etcd's, which then leaves nothing out
-         * @param plainRows what is hashed in place of the stored rows
+         * @param nothingKept true to hash obsolete rows too, as etcd does when a compaction keeps no key at all
+         * @param plainRows decrypts rows for hashing
          */
         RowHasher(long compactRevision, long revision, boolean nothingKept, RowDecryptor plainRows) {
             this.plainRows = plainRows;
@@ -221,12 +213,12 @@ final class HashKv {
             crc.update("key".getBytes(US_ASCII));
         }
 
-        /** Whether the row is hashed only if it is kept, so that the caller must find that out. */
+        /** Returns whether the row is hashed only if compaction keeps it, which the caller must then determine. */
         boolean asksWhetherKept(byte[] key) {
             return Revision.mainOf(key) <= compactRevision && !nothingKept;
         }
 
-        /** Takes the next row. {@code kept} counts only if {@link #asksWhetherKept}. */
+        /** Hashes or skips the next row. {@code kept} matters only if {@link #asksWhetherKept} is true. */
         void add(byte[] key, KeyValueRow.Buffer row, boolean kept) throws UnreadableRowException {
             long main = Revision.mainOf(key);
             boolean leftOut = main > revision

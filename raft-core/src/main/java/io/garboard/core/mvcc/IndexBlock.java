@@ -25,7 +25,7 @@ final class IndexBlock {
     /** Blocks of another format are ignored, and the index is rebuilt from the rows. */
     static final int FORMAT = 2;
 
-    /** An entry is encoded in memory and never split. */
+    /** The most revisions per key. The limit exists because an entry is encoded in memory and never split. */
     private static final int REVISIONS_MAX = 1_600_000;
 
     private static final int VARINT_BYTES_MAX = 10;
@@ -43,7 +43,7 @@ final class IndexBlock {
             return false;
         }
         byte[] key = entry.key();
-        // A restore that bumps the revision leaves a row with an empty key.
+        // mismatch returns -1 for an empty first key, which a restore that bumps the revision leaves behind.
         int shared = Math.max(0, Arrays.mismatch(lastKey, key));
         int room = key.length + VARINT_BYTES_MAX * (7 + 2 * count);
         if (bytes.length - size < room) {
@@ -89,7 +89,7 @@ final class IndexBlock {
         return Arrays.copyOf(bytes, size);
     }
 
-    /** Appends the entries of the block in this row of table meta to an index. */
+    /** Reads the block at {@code rowKey} of the meta table, and appends its entries to the index. */
     static void read(ReadView view, byte[] rowKey, KeyIndex index) throws IOException, StorageException {
         byte[] block = view.get(Tables.META, rowKey);
         if (block == null) {

@@ -18,16 +18,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A copy of the key index in table meta, taken while the member runs and at shutdown, so that startup reads only the rows after
- * {@code revision}. Its blocks may include later changes too. It is useless once a compaction passes its revision, since that
- * deletes tombstones which it has not seen.
+ * A copy of the key index in the meta table, written while the member runs and at shutdown, so that startup reads only
+ * the rows after {@code revision}. Its blocks may include later changes too. A compaction beyond that revision
+ * invalidates the checkpoint, because it deletes tombstones that the checkpoint has not seen.
  *
- * <p>Row {@link LocalRows#CHECKPOINT} holds the components and the blocks' format, 8 bytes each, big-endian. Rows with that prefix and a number of 8 bytes
- * hold the {@link IndexBlock}s.
+ * <p>Row {@link LocalRows#CHECKPOINT} holds this record's components and the block format, 8 bytes each, big-endian.
+ * Rows with that prefix and an 8-byte block number hold the {@link IndexBlock}s.
  *
- * @param compactRevision the last finished compaction when it was begun
- * @param rows how many rows of the key table it stands for
- * @param endBlock exclusive
+ * @param compactRevision the revision of the last finished compaction when the checkpoint was started
+ * @param rows the number of key table rows that the checkpoint covers
+ * @param endBlock the number after that of the last block
  */
 record IndexCheckpoint(long revision, long compactRevision, long rows, long firstBlock, long endBlock) {
 
@@ -81,14 +81,14 @@ record IndexCheckpoint(long revision, long compactRevision, long rows, long firs
         return NONE;
     }
 
-    /** Returns null if it is unreadable, or a compaction has passed it. */
+    /** Loads the index, or returns null if the checkpoint is absent, corrupt or older than {@code compacted}. */
     @Nullable
     KeyIndex read(ReadView view, long compacted) throws StorageException {
         if (equals(NONE) || compacted > revision) {
             return null;
         }
         try (RowCursor newest = view.scan(Tables.KEY, Revision.key(revision, 0), Revision.key(revision + 1, 0))) {
-            // An engine of format 1 has no digests to show this.
+            // A backend in storage format 1 has no table digests that would reveal missing rows.
             if (revision > Math.max(1, compacted) && !newest.next()) {
                 throw new IOException("the rows of revision " + revision + " are missing");
             }

@@ -4,17 +4,17 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node of the key index's B+tree: slots in the order of their keys, those from {@code size} on null.
+ * A node of the key index's copy-on-write B+tree. Slots are sorted by key, and are null from {@code size} on.
  *
- * <p>A node belongs to the edit that made it, and only that edit changes it. Once the edit's root is published the node is
- * frozen for ever: later edits copy it. So a reader that has a root has an unchanging tree.
+ * <p>Only the edit (batch of changes) that created a node may modify it. Once that edit's root is published, the node
+ * is immutable and later edits copy it. A reader that holds a root therefore sees a tree that never changes.
  */
 abstract sealed class IndexNode {
 
     /** The most keys of a leaf, or children of a branch. */
     static final int CAPACITY = 64;
 
-    /** The edit that may change this node; compared by identity. */
+    /** The token of the batch of changes that may modify this node in place; compared by identity. */
     final Object edit;
 
     int size;
@@ -26,7 +26,6 @@ abstract sealed class IndexNode {
         this.keys = keys;
     }
 
-    /** Finds a key below {@code root}. */
     static @Nullable KeyEntry find(IndexNode root, byte[] key) {
         IndexNode node = root;
         while (node instanceof Branch branch) {
@@ -40,22 +39,21 @@ abstract sealed class IndexNode {
     /** The slot where {@code key} is, or would be. */
     abstract int slotOf(byte[] key);
 
-    /** How many keys below this node are alive now. Apply loop only. */
+    /** Returns the number of currently live keys in this subtree. Call on the apply loop. */
     abstract int countLive();
 
-    /** A node of {@code newEdit} with the same content: this one if it is of that edit already. */
+    /** Returns this node if {@code newEdit} owns it, or else a copy that {@code newEdit} owns. */
     abstract IndexNode editable(Object newEdit);
 
-    /** Moves the slots from {@code from} on to a new node of the same edit. */
+    /** Moves the slots from {@code from} on to a new node with the same {@link #edit}, and returns that node. */
     abstract IndexNode splitAt(int from);
 
     /** Appends the slots of the right neighbour, whose keys start at {@code separator}. */
     abstract void append(IndexNode right, byte[] separator);
 
-    /** Removes one slot. */
     abstract void remove(int slot);
 
-    /** The lowest level. The keys are held beside their entries, so that a search touches one object a step, not two. */
+    /** Stores the keys beside their entries, so that each search step dereferences one object instead of two. */
     static final class Leaf extends IndexNode {
 
         KeyEntry[] entries;
@@ -94,7 +92,7 @@ abstract sealed class IndexNode {
             size++;
         }
 
-        /** A leaf that was made by a copy has no room to spare: most copies are never added to. */
+        /** Grows the arrays on demand. A copied leaf has no spare capacity, since most copies never get an insert. */
         private void ensureCapacity(int needed) {
             if (needed > entries.length) {
                 int capacity = Math.min(CAPACITY, needed + (needed >> 1));

@@ -14,17 +14,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The key index as of one revision: the root of an unchanging tree. For any thread.
+ * The key index as of one revision: the root of an immutable tree. Thread-safe.
  *
- * <p>It answers for older revisions too, down to the compacted one. It does not check that: a compaction may run
- * meanwhile, so a reader checks the compacted revision after it has looked.
+ * <p>It also serves older revisions, down to the compacted one, but does not check that bound. A compaction may run
+ * concurrently, so the caller must check the compacted revision after its lookup.
  */
 final class IndexSnapshot {
 
-    /** Takes keys in ascending order. */
     @FunctionalInterface
     interface Visitor {
-        /** Takes the next key; returns whether to go on. */
+        /** Visits the next key, and returns whether to continue. */
         boolean visit(KeyEntry entry);
     }
 
@@ -44,12 +43,12 @@ final class IndexSnapshot {
         this.changesSize = chunk.size;
     }
 
-    /** The revision that the tree's counts stand for. */
+    /** Returns the revision at which this snapshot was published, and for which its key counts are valid. */
     long revision() {
         return revision;
     }
 
-    /** The keys alive at {@link #revision()}. */
+    /** Returns the number of keys that exist at {@link #revision()}. */
     long live() {
         return live;
     }
@@ -60,10 +59,8 @@ final class IndexSnapshot {
     }
 
     /**
-     * Shows the keys of the range in order, dead ones among them (unless a whole branch is dead at {@link #revision()}
-     * and {@code liveNow}).
-     *
-     * @param liveNow whether only keys alive at {@link #revision()} are of interest
+     * Visits the keys of the range in ascending order, including deleted ones. If {@code liveNow} is set, skips
+     * subtrees that have no live key at {@link #revision()}.
      */
     void walk(KeyRange range, boolean liveNow, Visitor visitor) {
         if (!range.isEmpty()) {
@@ -119,9 +116,8 @@ final class IndexSnapshot {
     }
 
     /**
-     * The same, as long as somebody lets it go on.
-     *
-     * @param lookedAt sees every key that is looked at, in no order; once it says no, the count is none
+     * Counts the keys of the range that exist at {@code atRevision}. {@code lookedAt} sees each key scanned, in no
+     * particular order. It can abort the count by returning false, which makes the result meaningless.
      */
     long count(KeyRange range, long atRevision, Visitor lookedAt) {
         if (range.isSingle()) {
@@ -134,7 +130,7 @@ final class IndexSnapshot {
         return atRevision >= revision ? countNow(range) : countBefore(range, atRevision, lookedAt);
     }
 
-    /** The present count, less what has changed since. */
+    /** Counts keys at an older revision by undoing later creations and deletions, if the change log has them. */
     private long countBefore(KeyRange range, long atRevision, Visitor lookedAt) {
         IndexSnapshot base = this;
         while (base.chunk.startRevision > atRevision) {
@@ -157,7 +153,7 @@ final class IndexSnapshot {
         return count;
     }
 
-    /** Whether counting at {@code atRevision} costs no walk over the keys of the range. */
+    /** Returns whether keys can be counted at {@code atRevision} without scanning the range. */
     boolean countsWithoutWalking(long atRevision) {
         Chunk oldest = chunk;
         while (oldest.startRevision > atRevision) {
@@ -203,40 +199,37 @@ final class IndexSnapshot {
     }
 
     /**
-     * Which keys came to life or died lately: what {@link IndexSnapshot#count} corrects the present count by, to know the
-     * one at an older revision.
+     * Recent key creations and deletions, from which {@link IndexSnapshot#count} derives counts at older revisions.
      *
-     * <p>A chain of chunks, newest first. Each closed chunk ends with the index as it was then, so that a correction walks
-     * at most one chunk. The oldest chunk is dropped when there are more than {@link #CHUNKS_MAX}: before that, counting
-     * means walking the keys.
+     * <p>The log is a chain of chunks, newest first. Each closed chunk holds the index snapshot at its end, so a count
+     * reads at most one chunk. At most {@link #CHUNKS_MAX} are kept; counts at older revisions scan the keys.
      *
-     * <p>Confined to the apply loop; readers walk the chain from what their snapshot captured.
+     * <p>Confined to the apply loop, except that readers follow the chain from the chunk that their snapshot captured.
      */
     static final class ChangeLog {
 
-        /** Changes after which a chunk is closed. The tree nodes that its end holds back are in proportion to this. */
+        /** The number of changes that closes a chunk. The tree nodes that a chunk retains are proportional to it. */
         static final int CHUNK_CHANGES = 4096;
 
-        /** Each holds back up to 2 MiB of tree nodes. */
+        /** The most chunks kept. Each retains up to 2 MiB of old tree nodes. */
         static final int CHUNKS_MAX = (int) Math.max(2, HeapShare.of(32 << 20) >> 21);
 
-        /** A key came to life (+1) or died (-1). */
+        /** The creation ({@code delta} +1) or deletion (-1) of a key at revision {@code main}. */
         record Change(long main, KeyEntry entry, int delta) {}
 
-        /** A stretch of changes. */
         static final class Chunk {
-            /** Every change after this revision, up to the chunk's end, is in it. */
+            /** The chunk holds every change after this revision, up to the chunk's end. */
             final long startRevision;
 
-            /** What came before; null if that was dropped. */
+            /** The previous chunk; null if there is none or it was dropped. */
             @Nullable
             Chunk older;
 
-            /** The index at the chunk's end; null while it is the newest. */
+            /** The index snapshot at the end of this chunk; null while the chunk is still open. */
             @Nullable
             IndexSnapshot end;
 
-            /** Slots are written once; readers know from their snapshot how many there are. */
+            /** Append-only. Readers take the number of valid elements from their index snapshot. */
             Change[] changes = new Change[64];
 
             int size;
@@ -270,7 +263,7 @@ final class IndexSnapshot {
 
         void add(long main, KeyEntry entry, int delta) {
             if (newest.size >= 8 * chunkChanges) {
-                // A huge deletion is not worth its memory here: older revisions are counted by walking.
+                // Logging a huge deletion takes too much memory. Counts at older revisions scan the keys instead.
                 chunks.clear();
                 newest = new Chunk(main, null);
                 chunks.add(newest);
@@ -280,7 +273,7 @@ final class IndexSnapshot {
             }
         }
 
-        /** Called when {@code published} has become what readers see: closes the newest chunk if it is full. */
+        /** Closes the newest chunk if it is full. Call once the snapshot is visible to readers. */
         void published(IndexSnapshot published) {
             if (newest.size < chunkChanges) {
                 return;
@@ -294,7 +287,7 @@ final class IndexSnapshot {
             }
         }
 
-        /** Drops what no reader may ask for any more. */
+        /** Drops the chunks that end at or before the compacted revision. */
         void compacted(long revision) {
             while (chunks.size() > 1 && endRevision(chunks.getFirst()) <= revision) {
                 chunks.removeFirst();

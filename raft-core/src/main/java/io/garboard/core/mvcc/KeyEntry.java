@@ -9,13 +9,13 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One key of the index and the revisions at which it changed, down to the last compaction.
+ * One key of the index, and the revisions at which it has changed since the last compaction.
  *
- * <p>Written by the apply loop, also while readers look: they ask for a revision that has been published, and what is
- * appended later is beyond it. What a compaction drops is below the compacted revision, which readers check after they
- * have looked; the release of the shortened list makes sure that a reader who sees it also sees the compacted revision.
+ * <p>The apply loop writes an entry while other threads read it. Appends are safe because readers ask only for
+ * published revisions. Compaction drops only revisions below the compacted one, which readers check after their lookup.
+ * The shortened list is stored with release semantics, so a reader that sees it sees that revision too.
  *
- * <p>The other fields describe the key's present life. They change only after a revision is appended, which lets
+ * <p>The other fields describe the key's latest version. They change only after a revision is appended, which lets
  * {@link #rowWithoutValue} detect a concurrent write.
  */
 final class KeyEntry {
@@ -37,18 +37,18 @@ final class KeyEntry {
     private long leaseId;
     private int rowBytes;
 
-    /** A key with its first revision; {@link #live} follows unless that is a deletion. */
+    /** Creates an entry with its first revision. Unless that is a tombstone, call {@link #live} next. */
     KeyEntry(byte[] key, long main, long sub, boolean tombstone) {
         this.key = key;
         this.revisions = RevisionList.of(main, sub, tombstone);
     }
 
-    /** Not to be changed. */
+    /** Returns the internal array, which must not be modified. */
     byte[] key() {
         return key;
     }
 
-    /** For {@link RevisionList}; any thread. */
+    /** Returns the key's revisions, encoded as a {@link RevisionList}. Thread-safe. */
     long[] revisions() {
         return (long[]) REVISIONS.getAcquire(this);
     }
@@ -61,14 +61,14 @@ final class KeyEntry {
         }
     }
 
-    /** Drops the revisions before the one with index {@code first}: all of them when the key leaves the index. */
+    /** Drops the revisions before list position {@code first}. All are dropped when the key leaves the index. */
     void dropBefore(int first) {
         if (first > 0) {
             REVISIONS.setRelease(this, RevisionList.from(revisions, first));
         }
     }
 
-    /** Sets what describes the present life. */
+    /** Sets the metadata of the key's latest version. Call after appending its revision. */
     void live(long newCreateRevision, long newVersion, long newLeaseId) {
         VarHandle.storeStoreFence();
         createRevision = newCreateRevision;
@@ -76,7 +76,7 @@ final class KeyEntry {
         leaseId = newLeaseId;
     }
 
-    /** The size of the latest put's row, also after a deletion. */
+    /** Returns the row size of the key's latest put, even if the key has been deleted since. */
     int rowBytes() {
         return rowBytes;
     }
@@ -90,12 +90,12 @@ final class KeyEntry {
         return 96 + ((key.length + 7) & ~7) + 8L * revisions().length;
     }
 
-    /** Ends the present life. */
+    /** Marks the key as deleted. */
     void dead() {
         live(0, 0, 0);
     }
 
-    /** Whether the key exists now, for the apply loop. */
+    /** Returns whether the key currently exists. Call on the apply loop. */
     boolean isLive() {
         return version != 0;
     }
@@ -113,8 +113,8 @@ final class KeyEntry {
     }
 
     /**
-     * Where the key's state before {@code main} is stored, whatever has happened to it at {@code main}; null if it did not
-     * exist, or if that has been compacted.
+     * Returns the revision of the key's row just before {@code main}, ignoring changes at {@code main} itself. Returns
+     * null if the key did not exist then, or if that row has been compacted.
      */
     @Nullable
     Revision before(long main) {
@@ -125,7 +125,7 @@ final class KeyEntry {
                 : new Revision(RevisionList.main(list, at), RevisionList.sub(list, at));
     }
 
-    /** The row of a published put, without its value; null unless that put is still the key's last change. Any thread. */
+    /** Rebuilds a published put's row without its value; null if the key has changed since. Thread-safe. */
     byte @Nullable [] rowWithoutValue(long main, long sub) {
         long created = createRevision;
         long puts = version;
@@ -138,7 +138,7 @@ final class KeyEntry {
         return current ? KeyValueRow.encode(key, created, main, puts, ByteString.EMPTY, lease) : null;
     }
 
-    /** Whether this revision, or a later one, has been appended. */
+    /** Returns whether the given revision, or a later one, has been appended. */
     boolean includes(long main, long sub) {
         return main < lastMain() || (main == lastMain() && sub <= lastSub());
     }
@@ -152,20 +152,20 @@ final class KeyEntry {
     }
 
     /**
-     * The revisions of one key, ascending, in an array of longs: no object for a revision, nor for the list.
+     * Stores the revisions of one key, ascending, in a plain array of longs, which avoids an object per revision.
      *
-     * <p>Layout: word 0 is {@code count << 1 | wide}. In a narrow list, revision i is word {@code 1 + i}:
-     * {@code main << 1 | tombstone}, and every sub is 0. In a wide list it is words {@code 1 + 2i} (the same) and
-     * {@code 2 + 2i} (sub). Lists are narrow until the first sub that is not 0.
+     * <p>Layout: word 0 is {@code count << 1 | wide}. In a narrow list, revision i is word {@code 1 + i}: {@code main
+     * << 1 | tombstone}, and every sub is 0. In a wide list, that word is at {@code 1 + 2i} and the sub at {@code 2 +
+     * 2i}. A list is narrow until its first non-zero sub.
      *
-     * <p>One thread appends, any thread reads: a slot is written before the count that covers it is released, and slots
-     * below the count never change. What drops revisions makes a new array.
+     * <p>One thread appends, and any thread reads: a slot is written before the count that covers it is released, and
+     * slots below the count never change. Dropping revisions creates a new array.
      */
     static final class RevisionList {
 
         private static final VarHandle WORD = MethodHandles.arrayElementVarHandle(long[].class);
 
-        /** Below this many revisions a walk from the newest is quicker than halving. */
+        /** Up to this many revisions, a linear search from the newest is faster than a binary search. */
         private static final int LINEAR_SEARCH_MAX = 8;
 
         private RevisionList() {}
@@ -199,7 +199,7 @@ final class KeyEntry {
             return (list[0] & 1) == 0 ? 0 : list[2 + 2 * index];
         }
 
-        /** The index of the newest revision whose main is at most {@code revision}; -1 if there is none. */
+        /** Returns the position of the newest element whose main revision is at most {@code revision}, or -1. */
         static int find(long[] list, long revision) {
             int low = 0;
             int high = count(list) - 1;
@@ -217,7 +217,7 @@ final class KeyEntry {
             return high >= low ? high : low - 1;
         }
 
-        /** How many of the first revisions a compaction at {@code revision} removes. */
+        /** Returns how many of the oldest revisions a compaction at {@code revision} removes. */
         static int obsoleteAt(long[] list, long revision) {
             int at = find(list, revision);
             return at >= 0 && isTombstone(list, at) && main(list, at) < revision ? at + 1 : Math.max(0, at);
@@ -229,9 +229,7 @@ final class KeyEntry {
             return index >= 0 && !isTombstone(list, index);
         }
 
-        /**
-         * Appends a revision greater than all so far. Returns {@code list} itself, or a larger one that takes its place.
-         */
+        /** Appends a revision newer than all others. Returns {@code list}, or a larger array that replaces it. */
         static long[] append(long[] list, long main, long sub, boolean tombstone) {
             long header = list[0];
             int count = (int) (header >>> 1);
@@ -242,7 +240,8 @@ final class KeyEntry {
             int slot = wide ? 1 + 2 * count : 1 + count;
             int width = wide ? 2 : 1;
             if (slot + width > list.length) {
-                // Most deleted keys never return, and one deletion can cover all keys.
+                // Leave no spare capacity after a tombstone: most deleted keys are never recreated, and one request can
+                // delete every key.
                 long[] larger = tombstone ? Arrays.copyOf(list, slot + width) : grown(list, slot, width);
                 return append(larger, main, sub, tombstone);
             }
@@ -269,7 +268,7 @@ final class KeyEntry {
             return wide;
         }
 
-        /** A list of the revisions from {@code first} on; none if that is their count. */
+        /** Returns a new list of the revisions from position {@code first} on, which may be empty. */
         static long[] from(long[] list, int first) {
             int width = (list[0] & 1) == 0 ? 1 : 2;
             int count = count(list) - first;

@@ -9,22 +9,22 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The key index: which keys there are, and at which revisions each changed. A persistent B+tree of {@link KeyEntry},
- * ordered by unsigned key bytes, whose branches carry the number of live keys below each child.
+ * Maps each key to the revisions at which it changed. A copy-on-write B+tree of {@link KeyEntry}, ordered by unsigned
+ * key bytes, whose branches carry the number of live keys below each child.
  *
- * <p>Written by the apply loop, or the thread that loads the store. Within one edit nodes are changed in place;
- * {@link #publish} ends the edit. Any thread may ask for what is {@link #published} and for {@link #compactedRevision}.
+ * <p>Written by the apply loop, or the thread that loads the store. Nodes are modified in place until {@link #publish}
+ * freezes them. {@link #published}, {@link #compactedRevision} and {@link #heapBytes} are thread-safe.
  *
  * <p>Source: etcd's {@code server/storage/mvcc/index.go}.
  */
 final class KeyIndex {
 
-    /** Below this a node is merged with a neighbour, if the two fill at most three quarters of one. */
+    /** A node with fewer slots is merged with a neighbour, if the result is at most three quarters full. */
     private static final int SMALL = IndexNode.CAPACITY / 4;
 
     private static final int MERGED_MAX = IndexNode.CAPACITY * 3 / 4;
 
-    /** 64-way nodes at least a quarter full: 2^40 keys are less than ten levels. */
+    /** A safe bound on the tree's depth: with nodes a quarter full, even 2^40 keys need only ten levels. */
     private static final int DEPTH_MAX = 16;
 
     private final Branch[] path = new Branch[DEPTH_MAX];
@@ -47,21 +47,21 @@ final class KeyIndex {
         this(ChangeLog.CHUNK_CHANGES);
     }
 
-    /** An index that closes a chunk of its change log after so many changes. */
+    /** @param chunkChanges the number of changes after which the {@link ChangeLog} starts a new chunk */
     KeyIndex(int chunkChanges) {
         this.chunkChanges = chunkChanges;
         log = new ChangeLog(0, chunkChanges);
         published = current(0);
     }
 
-    // ---- any thread ----
+    // Thread-safe methods.
 
-    /** What readers see. */
+    /** Returns the latest snapshot that is visible to readers. */
     IndexSnapshot published() {
         return published;
     }
 
-    /** The revision below which readers find nothing; -1 before the first compaction. */
+    /** Returns the oldest revision that readers may request; -1 before the first compaction. */
     long compactedRevision() {
         return compactedRevision;
     }
@@ -71,34 +71,29 @@ final class KeyIndex {
         return publishedHeapBytes;
     }
 
-    // ---- apply loop ----
+    // Call the methods below on the apply loop.
 
     @Nullable
     KeyEntry find(byte[] key) {
         return IndexNode.find(root, key);
     }
 
-    /** Keys alive now. */
+    /** Returns the number of keys that currently exist. */
     int live() {
         return live;
     }
 
-    /** Keys alive, or deleted and not compacted yet. */
+    /** Returns the number of indexed keys, including deleted keys that are not compacted yet. */
     int entries() {
         return entries;
     }
 
-    /** Rows written since startup, and rows that startup had to read. */
+    /** Returns the number of rows written since startup, plus those that startup had to read. */
     long changes() {
         return changes;
     }
 
-    /**
-     * Notes a put.
-     *
-     * @param found what {@link #find} says of the key
-     * @param key kept if it is new
-     */
+    /** Records a put. {@code found} is the result of {@link #find}. A new entry retains the {@code key} array. */
     KeyEntry put(@Nullable KeyEntry found, byte[] key, long main, long sub, long leaseId) {
         changes++;
         if (found == null) {
@@ -119,7 +114,7 @@ final class KeyIndex {
         return found;
     }
 
-    /** Notes the deletion of a live key. */
+    /** Records the deletion of a live key. */
     void delete(KeyEntry entry, long main, long sub) {
         changes++;
         appendRevision(entry, main, sub, true);
@@ -134,7 +129,7 @@ final class KeyIndex {
         heapBytes += entry.heapBytes();
     }
 
-    /** Adds what a row of the store says, while it is being loaded in the order of the revisions; unless a checkpoint had it. */
+    /** Indexes a stored put while loading, unless the checkpoint included it. Call in revision order. */
     void load(byte[] key, long main, long sub, KeyValueRow put, int rowBytes) {
         changes++;
         KeyEntry entry = find(key);
@@ -157,7 +152,7 @@ final class KeyIndex {
         }
     }
 
-    /** The same for the row of a deletion. */
+    /** Indexes a stored deletion while loading, unless the checkpoint included it. Call in revision order. */
     void loadTombstone(byte[] key, long main, long sub) {
         changes++;
         KeyEntry entry = find(key);
@@ -175,19 +170,19 @@ final class KeyIndex {
         }
     }
 
-    /** Adds a key that comes after all others, with everything that is known of it. */
+    /** Adds a complete entry whose key is greater than all others. */
     void append(KeyEntry entry) {
         insert(entry, true);
     }
 
-    /** Ends loading: changes are counted from {@code revision} on, which readers see now. */
+    /** Finishes loading: publishes the index at {@code revision}, and starts the change log there. */
     void loaded(long revision, long compacted) {
         log = new ChangeLog(revision, chunkChanges);
         publish(revision);
         compactedRevision = compacted;
     }
 
-    /** Becomes the other one, which is not changed any more, for readers too. */
+    /** Takes over and publishes the contents of {@code other}, which must not be modified afterwards. */
     void replace(KeyIndex other) {
         edit = new Object();
         root = other.root;
@@ -197,15 +192,15 @@ final class KeyIndex {
         heapBytes = other.heapBytes;
         publishedHeapBytes = heapBytes;
         log = other.log;
-        // In this order: what is published is never behind the compacted revision.
+        // Publish the snapshot first, so that it is never older than the compacted revision.
         published = other.published;
         compactedRevision = other.compactedRevision;
     }
 
     /**
-     * Drops what a compaction at {@code revision} takes of one key: everything before its state at that revision, and
-     * that too if it is a deletion before that revision. Does nothing to an entry that the index has dropped already, so
-     * that a key which has come back since, as another entry, is not touched.
+     * Drops the revisions of one key that a compaction at {@code revision} makes obsolete: all before its state at that
+     * revision, and that state too if it is an earlier deletion. Does nothing if the entry has already been removed, so
+     * a new entry for a recreated key is unaffected.
      */
     void compact(KeyEntry entry, long revision) {
         long[] list = entry.revisions();
@@ -223,20 +218,20 @@ final class KeyIndex {
     }
 
     /**
-     * Readers may not go below {@code revision} any more. What is published is at this revision or beyond: a reader that is
-     * told "compacted" finds a newer state there.
+     * Forbids reads below {@code revision}. The published snapshot must be at that revision or later, so that a reader
+     * that finds its own snapshot compacted can retry on a newer one.
      */
     void compacted(long revision) {
         compactedRevision = revision;
         log.compacted(revision);
     }
 
-    /** The index as of now, for the apply loop's own reading until it writes again. */
+    /** Returns a view that includes unpublished changes. Valid only on the apply loop, until its next write. */
     IndexSnapshot current(long revision) {
         return new IndexSnapshot(root, live, log, revision);
     }
 
-    /** Ends the edit: readers see the index as of now, and no node that is in it will ever change. */
+    /** Makes the current state visible to readers and freezes its nodes, so that later changes copy them. */
     IndexSnapshot publish(long revision) {
         edit = new Object();
         IndexSnapshot snapshot = current(revision);
@@ -246,13 +241,8 @@ final class KeyIndex {
         return snapshot;
     }
 
-    // ---- the tree ----
 
-    /**
-     * Adds a key that is not there yet.
-     *
-     * @param last whether it comes after all others, so that its place need not be looked for
-     */
+    /** Adds a new key. If {@code last} is set, the key is greater than all others and no search is needed. */
     private void insert(KeyEntry entry, boolean last) {
         byte[] key = entry.key();
         int delta = entry.isLive() ? 1 : 0;
@@ -289,7 +279,7 @@ final class KeyIndex {
 
     private static void splitChild(Branch parent, int slot, byte[] key) {
         IndexNode left = parent.children[slot];
-        // Keys that come in ascending order leave nodes behind that are nearly full, not half full.
+        // Split unevenly at a node's end, so that ascending inserts leave nodes nearly full instead of half full.
         boolean atEnd = left.slotOf(key) >= left.size - 1;
         int at = atEnd ? IndexNode.CAPACITY * 7 / 8 : IndexNode.CAPACITY / 2;
         byte[] separator = left.keys[at];
@@ -298,7 +288,7 @@ final class KeyIndex {
         parent.insert(slot + 1, right, separator, right.countLive());
     }
 
-    /** A key that is in the tree has come to life ({@code +1}) or died ({@code -1}). */
+    /** Adjusts the live key counts after an indexed key was recreated ({@code +1}) or deleted ({@code -1}). */
     private void changeLive(byte[] key, int delta) {
         live += delta;
         IndexNode node = root;
@@ -312,7 +302,7 @@ final class KeyIndex {
         }
     }
 
-    /** Takes out a key that is in the tree and dead. */
+    /** Removes a key from the tree. The key must be present and marked as deleted. */
     private void remove(byte[] key) {
         int depth = 0;
         IndexNode node = editableRoot();
@@ -334,11 +324,7 @@ final class KeyIndex {
         }
     }
 
-    /**
-     * Takes an empty child out, or merges a small one with a neighbour.
-     *
-     * @return whether the parent lost a child, so that it may have become small itself
-     */
+    /** Removes an empty child, or merges a small one with a neighbour. Returns whether the parent lost a child. */
     private boolean mergeChild(Branch parent, int slot) {
         IndexNode child = parent.children[slot];
         if (child.size == 0 && parent.size > 1) {

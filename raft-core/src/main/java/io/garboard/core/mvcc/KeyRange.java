@@ -5,19 +5,18 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys that a request names: one key, or those from a key on and below another, or all from a key on.
+ * The keys that a request covers: a single key, a half-open interval, or all keys from a start key on.
  *
- * <p>Immutable; ordered by start, then by end, no end being last. The arrays must not be changed.
+ * <p>Immutable. Ordered by start, then by end, with an unbounded end last. The arrays must not be modified.
  */
 public final class KeyRange implements Comparable<KeyRange> {
 
-    /** Every key there is. */
     static final KeyRange ALL = new KeyRange(new byte[0], null, false);
 
     private static final ByteString SMALLEST_KEY = ByteString.copyFrom(new byte[1]);
 
     private final byte[] from;
-    /** Null for a single key too. */
+    /** The exclusive end; null for an unbounded range and for a single key. */
     private final byte @Nullable [] to;
 
     private final boolean single;
@@ -28,23 +27,19 @@ public final class KeyRange implements Comparable<KeyRange> {
         this.single = single;
     }
 
-    /**
-     * The range of a request.
-     *
-     * @param rangeEnd empty for the one key, a single zero byte for all from {@code key} on
-     */
+    /** Creates a request's range. An empty {@code rangeEnd} means one key, and a single zero byte means no end. */
     public static KeyRange of(ByteString key, ByteString rangeEnd) {
         boolean open = rangeEnd.size() == 1 && rangeEnd.byteAt(0) == 0;
         return new KeyRange(
                 key.toByteArray(), rangeEnd.isEmpty() || open ? null : rangeEnd.toByteArray(), rangeEnd.isEmpty());
     }
 
-    /** The same for a watch, where no key stands for the smallest one. */
+    /** Creates the range of a watch request, in which an empty key stands for the smallest key. */
     public static KeyRange ofWatch(ByteString key, ByteString rangeEnd) {
         return of(key.isEmpty() ? SMALLEST_KEY : key, rangeEnd);
     }
 
-    /** The keys that begin with {@code prefix}, whose last byte is not 0xff. */
+    /** Returns the range of keys that start with {@code prefix}, whose last byte must not be 0xff. */
     public static KeyRange ofPrefix(ByteString prefix) {
         if (prefix.isEmpty()) {
             return ALL;
@@ -62,7 +57,7 @@ public final class KeyRange implements Comparable<KeyRange> {
         return from;
     }
 
-    /** The first key that is not in the range; null if there is no end. */
+    /** Returns the exclusive end, or null if the range is unbounded. */
     public byte @Nullable [] to() {
         return single ? Arrays.copyOf(from, from.length + 1) : to;
     }
@@ -79,12 +74,12 @@ public final class KeyRange implements Comparable<KeyRange> {
         return single ? Arrays.equals(key, from) : Arrays.compareUnsigned(key, from) >= 0 && endsAfter(key);
     }
 
-    /** For all but a single key. */
+    /** Returns whether {@code key} is below the range's end. Not valid for a single-key range. */
     public boolean endsAfter(byte[] key) {
         return to == null || Arrays.compareUnsigned(key, to) < 0;
     }
 
-    /** Compares two ends, null being the greatest. */
+    /** Compares two range ends. Null means unbounded, and sorts last. */
     public static int compareEnds(byte @Nullable [] a, byte @Nullable [] b) {
         if (a == null || b == null) {
             return a == b ? 0 : a == null ? 1 : -1;

@@ -21,9 +21,9 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts and deletes keys: index, row, lease and event of each. Confined to the apply loop.
+ * Puts and deletes keys: updates the index, rows and leases, and collects watch events. Confined to the apply loop.
  *
- * <p>All changes between two calls of {@link #endTxn} share one main revision; their subs count from 0.
+ * <p>All changes between two calls of {@link #endTxn} share one main revision; their sub-revisions count from 0.
  *
  * <p>Source: etcd's {@code server/storage/mvcc/kvstore_txn.go}.
  */
@@ -40,12 +40,12 @@ final class KeySpaceWriter {
     private long revision;
     /** The number of changes in the current transaction. */
     private int subs;
-    /** The heap that the batch's delete events would take. Beyond the limit, no events are kept. */
+    /** The heap size of the batch's DELETE events. Above {@link #deletionBytesMax}, they are not kept in memory. */
     private long deletionBytes;
 
     private List<Event> events = new ArrayList<>(1);
     private List<RevisionEvents> changes = new ArrayList<>();
-    /** One for all commands of a batch. */
+    /** Opened on demand, and shared by all commands of an apply batch. */
     private @Nullable RowReader reader;
 
     KeySpaceWriter(
@@ -66,7 +66,7 @@ final class KeySpaceWriter {
         this.usage = new PrefixUsage(List.of(), index.published());
     }
 
-    /** Goes on from another revision, between batches. */
+    /** Resets the current revision after the store's contents were replaced. Call between batches. */
     void restart(long newRevision) {
         revision = newRevision;
     }
@@ -79,17 +79,16 @@ final class KeySpaceWriter {
         usage = new PrefixUsage(prefixes, index.current(revision));
     }
 
-    /** The revision as of the last ended transaction. */
+    /** Returns the revision as of the last completed transaction. */
     long revision() {
         return revision;
     }
 
-    /** The revision that the transaction's own reads see: the next one as soon as it has written. */
+    /** Returns the revision that the current transaction reads at, which advances by one with its first write. */
     long visibleRevision() {
         return subs == 0 ? revision : revision + 1;
     }
 
-    // ---- requests ----
 
     Result<PutResponse> put(PutRequest request, LongFunction<ResponseHeader> headers, AnswerBudget budget)
             throws StorageException {
@@ -109,7 +108,7 @@ final class KeySpaceWriter {
         return Result.of(response.setHeader(headers.apply(revision)).build());
     }
 
-    /** The error that rejects a put of a transaction, or null. */
+    /** Validates a put inside a transaction. Returns the error, or null if the put is valid. */
     @Nullable
     EtcdError check(PutRequest request) throws StorageException {
         if (needsPrevious(request)) {
@@ -136,7 +135,7 @@ final class KeySpaceWriter {
         return entry != null && entry.isLive();
     }
 
-    /** Executes a put that was checked; the response lacks its header. */
+    /** Executes a put that has passed {@link #check}. The caller sets the response header. */
     PutResponse.Builder put(PutRequest request, AnswerBudget budget) throws StorageException {
         byte[] key = request.getKey().toByteArray();
         return put(request, key, index.find(key), budget);
@@ -176,7 +175,7 @@ final class KeySpaceWriter {
         return Result.of(response.setHeader(headers.apply(revision)).build());
     }
 
-    /** Executes a deletion; the response lacks its header. */
+    /** Executes a deletion. The caller sets the response header. */
     DeleteRangeResponse.Builder deleteRange(DeleteRangeRequest request, AnswerBudget budget) throws StorageException {
         DeleteRangeResponse.Builder response = DeleteRangeResponse.newBuilder();
         List<KeyEntry> found = liveEntries(KeyRange.of(request.getKey(), request.getRangeEnd()));
@@ -201,7 +200,7 @@ final class KeySpaceWriter {
         return index.current(visibleRevision()).liveEntries(range);
     }
 
-    /** Deletes the keys, those of them that exist, in one revision. */
+    /** Deletes the keys in one revision, skipping any that do not exist. */
     void deleteKeys(List<byte[]> keys) {
         for (byte[] key : keys) {
             KeyEntry entry = index.find(key);
@@ -212,7 +211,7 @@ final class KeySpaceWriter {
         endTxn();
     }
 
-    /** See {@link MvccStore#rewrite}. */
+    /** Replaces a stored row if its hash matches; see {@link MvccStore#rewrite}. */
     boolean rewrite(byte[] rowKey, byte[] oldSha256, byte[] row) throws StorageException {
         byte[] old = reader().get(Tables.KEY, rowKey);
         if (old == null || !Arrays.equals(KeyValueRow.sha256(old), oldSha256)) {
@@ -227,9 +226,11 @@ final class KeySpaceWriter {
         return true;
     }
 
-    // ---- rows that a command needs ----
 
-    /** Sees what the batch has written so far, since a batch never spans a rotation. */
+    /**
+     * Returns the apply batch's shared row reader. It sees the batch's own writes, because the buffer of pending rows
+     * is rotated only between batches.
+     */
     RowReader reader() {
         RowReader opened = reader;
         if (opened == null) {
@@ -247,9 +248,8 @@ final class KeySpaceWriter {
         return row;
     }
 
-    // ---- changes ----
 
-    /** @param found what the index says of the key */
+    /** @param found the key's index entry, or null if it has none */
     private void putKey(@Nullable KeyEntry found, byte[] key, ByteString value, long leaseId) {
         long main = revision + 1;
         long sub = subs++;
@@ -305,7 +305,7 @@ final class KeySpaceWriter {
         }
     }
 
-    /** Ends a transaction. Without a change it leaves no trace. */
+    /** Ends the current transaction. The revision advances only if the transaction changed something. */
     void endTxn() {
         if (subs > 0) {
             revision++;
@@ -315,7 +315,7 @@ final class KeySpaceWriter {
         }
     }
 
-    /** Ends the batch; returns its changes, ascending. */
+    /** Ends the apply batch, and returns its watch events in revision order. */
     List<RevisionEvents> endBatch() {
         if (reader != null) {
             reader.close();

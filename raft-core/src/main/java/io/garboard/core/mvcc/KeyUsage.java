@@ -5,13 +5,13 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.garboard.core.mvcc.KeyEntry.RevisionList;
 
 /**
- * What one key takes, from the index alone.
+ * The storage and heap usage of one key, estimated from the index alone.
  *
- * @param recent whether it was created, or created again, after a given revision
- * @param rowBytes its latest version, also if the key is deleted and not compacted yet. Older ones are taken to be as large
- * @param recentVersions how many of its versions were written after that revision
- * @param heapBytes its part of the index
- * @param historyHeapBytes the part of that which its further revisions take
+ * @param recent whether the key was created or recreated after the baseline revision passed to {@link #of}
+ * @param rowBytes the size of the latest version, even of a deleted key. Older versions are assumed to be as large
+ * @param recentVersions the number of versions written after the baseline revision
+ * @param heapBytes the heap size of the key's index entry
+ * @param historyHeapBytes the part of {@code heapBytes} due to having more than one revision
  */
 public record KeyUsage(
         ByteString key,
@@ -23,7 +23,7 @@ public record KeyUsage(
         long heapBytes,
         long historyHeapBytes) {
 
-    /** The length of a new key's list. */
+    /** The array length of a new key's revision list. */
     private static final int FIRST_LIST_LENGTH = RevisionList.of(1, 0, false).length;
 
     static KeyUsage of(KeyEntry entry, long sinceRevision) {

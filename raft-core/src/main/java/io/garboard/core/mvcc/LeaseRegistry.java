@@ -1,16 +1,16 @@
 package io.garboard.core.mvcc;
 
 /**
- * What the key space asks of the leases; the lease package implements it. Confined to the apply loop, except at start,
- * when the loading thread attaches what the rows say.
+ * The lease operations that the MVCC store needs; the lease package implements them. Confined to the apply loop, except
+ * while the loading thread attaches the stored keys.
  */
 public interface LeaseRegistry {
 
     boolean exists(long leaseId);
 
-    /** Attaches {@code key} to the lease, which exists. A key is attached to at most one: it was detached before. */
+    /** Attaches {@code key} to an existing lease. The key must not be attached to another lease. */
     void attach(long leaseId, byte[] key);
 
-    /** Detaches {@code key}; a lease that is gone already is no error. */
+    /** Detaches {@code key} from the lease. Does nothing if the lease no longer exists. */
     void detach(long leaseId, byte[] key);
 }

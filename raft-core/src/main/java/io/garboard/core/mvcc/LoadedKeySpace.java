@@ -12,8 +12,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an engine says of the key space, read and not in use yet: for {@link MvccStore#replace}. Made by any one thread,
- * and from then on the store's.
+ * The key index and compaction state loaded from a backend, but not in use yet. Any one thread may load it; the store
+ * owns it once it is passed to {@link MvccStore#replace}.
  */
 public final class LoadedKeySpace {
 
@@ -37,10 +37,7 @@ public final class LoadedKeySpace {
         this.scheduledCompactRevision = scheduledCompactRevision;
     }
 
-    /**
-     * Takes the index checkpoint, or reads every row of the key table; and attaches keys to those of their leases that
-     * exist.
-     */
+    /** Loads the index from its checkpoint, or else from all rows, and attaches keys to their existing leases. */
     public static LoadedKeySpace load(ReadView view, LeaseRegistry leases) throws StorageException {
         long finished = revision(view.get(Tables.META, Compactor.FINISHED));
         long scheduled = revision(view.get(Tables.META, Compactor.SCHEDULED));
@@ -55,13 +52,13 @@ public final class LoadedKeySpace {
         } else {
             last = catchUp(view, index, checkpoint, compacted);
         }
-        // Compaction may have taken the newest rows of all, if they were deletions.
+        // The compacted revision can exceed the last row's, if compaction deleted the newest rows as tombstones.
         index.loaded(Math.max(Math.max(1, last), compacted), compacted);
         attachLeases(index.published(), leases);
         return new LoadedKeySpace(index, finished, scheduled, checkpoint, IndexCheckpoint.blocks(view));
     }
 
-    /** Applies what happened after a checkpoint to its index, and returns the last revision. */
+    /** Updates a checkpoint's index with later rows and compactions, and returns the last revision. */
     private static long catchUp(ReadView view, KeyIndex index, IndexCheckpoint checkpoint, long compacted)
             throws StorageException {
         long last = Math.max(checkpoint.revision(), loadKeys(view, Revision.key(checkpoint.revision() + 1, 0), index));
@@ -74,23 +71,23 @@ public final class LoadedKeySpace {
         return last;
     }
 
-    /** The newest compaction that {@code view} knows of, whether it is through or not; -1 if none. */
+    /** Returns the revision of the latest compaction in {@code view}, finished or not; -1 if there is none. */
     public static long scheduledCompactRevision(ReadView view) throws StorageException {
         return revision(view.get(Tables.META, Compactor.SCHEDULED));
     }
 
-    /** Which rows of a state a compaction would leave. */
+    /** Decides which rows a compaction would keep. */
     public interface KeptRows {
 
-        /** Whether a row is its key's latest, and no tombstone. */
+        /** Returns whether the row is its key's latest and is not a tombstone. */
         boolean isKept(byte[] key, byte[] rowKey);
     }
 
     /**
-     * The hash of {@link MvccStore#comparableHash}, of a state that nobody uses and whose rows end at a revision, as if it
-     * had been compacted at another, not before it was. Takes no memory to speak of.
+     * Computes {@link MvccStore#comparableHash} for an offline store whose rows end at {@code revision}, as if it were
+     * compacted at {@code compactRevision}. That must not be below its actual compacted revision. Uses little memory.
      *
-     * @param plainRows what is hashed in place of the stored rows
+     * @param plainRows decrypts rows for hashing
      */
     public static KvHash hash(ReadView view, long compactRevision, long revision, RowDecryptor plainRows, KeptRows kept)
             throws StorageException, UnreadableRowException {
@@ -120,7 +117,6 @@ public final class LoadedKeySpace {
         return last;
     }
 
-    /** Tells the leases which keys are theirs. */
     private static void attachLeases(IndexSnapshot index, LeaseRegistry leases) {
         index.walk(KeyRange.ALL, true, entry -> {
             if (entry.isLive() && entry.leaseId() != 0 && leases.exists(entry.leaseId())) {
@@ -142,7 +138,7 @@ public final class LoadedKeySpace {
         return index;
     }
 
-    /** Whether the rows themselves have not been read. */
+    /** Returns whether the index came from a checkpoint, so that not every row was read. */
     boolean wasStored() {
         return !checkpoint.equals(IndexCheckpoint.NONE);
     }
@@ -152,17 +148,17 @@ public final class LoadedKeySpace {
         return index.published().revision();
     }
 
-    /** Keys alive. */
+    /** Returns the number of live keys. */
     public long keys() {
         return index.live();
     }
 
-    /** The newest compaction that is through; -1 if none. */
+    /** Returns the revision of the latest finished compaction; -1 if there is none. */
     long finishedCompactRevision() {
         return finishedCompactRevision;
     }
 
-    /** The newest compaction that was asked for; -1 if none. */
+    /** Returns the revision of the latest requested compaction; -1 if there is none. */
     long scheduledCompactRevision() {
         return scheduledCompactRevision;
     }

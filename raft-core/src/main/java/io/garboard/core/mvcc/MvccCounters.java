@@ -2,7 +2,7 @@ package io.garboard.core.mvcc;
 
 import java.util.concurrent.atomic.LongAdder;
 
-/** Counts what happened since the start, for metrics. Any thread. */
+/** Counts MVCC operations since startup, for metrics. Thread-safe. */
 public final class MvccCounters {
 
     private final LongAdder puts = new LongAdder();
@@ -33,12 +33,12 @@ public final class MvccCounters {
         compactedRows.add(rows);
     }
 
-    /** Keys put, each one of a transaction counted. */
+    /** Returns the number of puts, including each put inside a transaction. */
     public long puts() {
         return puts.sum();
     }
 
-    /** Keys deleted. */
+    /** Returns the number of keys deleted. */
     public long deletes() {
         return deletes.sum();
     }

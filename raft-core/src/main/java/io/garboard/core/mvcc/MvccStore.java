@@ -31,18 +31,17 @@ import org.jspecify.annotations.Nullable;
  * The multi-version key space.
  *
  * <h2>Writing</h2>
- * The apply loop brackets the commands it executes with {@link #beginBatch} and {@link #endBatch}; in between it calls
- * {@link #put}, {@link #deleteRange}, {@link #txn}, {@link #deleteKeys} and {@link #compact} in the order of the log.
- * Readers see the whole batch at its end. A batch never spans a rotation of the storage. Between batches the apply loop
- * calls {@link #compactStep}, as often as it sees fit. None of these methods may be called by anyone else.
+ * Only the apply loop writes. Between {@link #beginBatch} and {@link #endBatch} it calls {@link #put},
+ * {@link #deleteRange}, {@link #txn}, {@link #deleteKeys} and {@link #compact} in log order. Readers see the whole
+ * batch at its end. Pending rows are handed to the backend only between batches. That is also when the apply loop calls
+ * {@link #compactStep}, at its own pace.
  *
  * <h2>Reading</h2>
- * {@link #range}, {@link #readTxn}, {@link #hashKv}, {@link #history} and the figures are for any thread, and take no lock.
- * A reader looks at one published revision, or an older one, and gets exactly that state, or
- * {@link EtcdError#COMPACTED}.
+ * {@link #range}, {@link #readTxn}, {@link #hashKv}, {@link #history} and the statistics are thread-safe, and do not
+ * lock the store. A read at a published revision returns exactly that state, or {@link EtcdError#COMPACTED}.
  *
- * <p>Where a method throws {@link StorageException}, the engine failed; what the client did wrong is a {@link Result}. On
- * the apply loop such an exception may come half way through a command, so the member must stop then.
+ * <p>Client errors are returned in a {@link Result}. A {@link StorageException} means that the backend failed. On the
+ * apply loop it may leave a command half applied, so the member must then halt.
  */
 public final class MvccStore {
 
@@ -64,14 +63,14 @@ public final class MvccStore {
     private Checkpointer checkpointer;
 
     /**
-     * Opens the key space that {@code storage} holds: takes the index that was {@link #storeIndex stored}, or reads every
-     * row of the key table; and attaches keys to those of their leases that exist.
+     * Opens the key space in {@code storage}. Loads the index from its {@link #storeIndex checkpoint}, or else from
+     * every row of the key table, and attaches keys to their leases where those exist.
      */
     public MvccStore(BufferedStorage storage, LeaseRegistry leases) throws StorageException {
         this(storage, leases, HeapShare.usableBytes() / 16);
     }
 
-    /** @param deletionBytesMax the heap that the delete events of one batch, or of one revision of history, may take */
+    /** @param deletionBytesMax the heap limit for the DELETE events of one apply batch or one past revision */
     public MvccStore(BufferedStorage storage, LeaseRegistry leases, long deletionBytesMax) throws StorageException {
         this.storage = storage;
         LoadedKeySpace loaded;
@@ -91,9 +90,9 @@ public final class MvccStore {
     }
 
     /**
-     * Goes on with what another engine holds, which is a later state of the same history. Readers that looked before see
-     * the state they looked at, as far as it has not been compacted. On the apply loop, between batches, while nobody can
-     * open a view of either engine.
+     * Switches to the contents of another backend, which must be a later state of the same cluster. Reads in progress
+     * still see their own revision, unless it has been compacted. Call on the apply loop, between batches, while no
+     * thread can open a view of either backend.
      */
     public void replace(LoadedKeySpace loaded) {
         requireBatch(false);
@@ -116,16 +115,16 @@ public final class MvccStore {
         return replacements.get();
     }
 
-    /** Whether every row was read, and found undamaged, when the key space was opened. */
+    /** Returns whether every row was read and verified when the store was opened. */
     public boolean hasReadAllRows() {
         return hasReadAllRows;
     }
 
     /**
-     * Writes down what the next start would otherwise find out by reading every row. The last thing that is done, after the
-     * apply loop has ended; leaves it where that broke off, or while a compaction is under way.
+     * Writes an index checkpoint, so that the next startup need not read every row. Call last at shutdown, after the
+     * apply loop has ended. Does nothing if a batch was interrupted or a compaction is in progress.
      *
-     * @param engine has all that was written
+     * @param engine the backend, which must have committed all writes
      */
     public void storeIndex(StateMachineStorage engine) {
         if (!inBatch && compactor.isIdle()) {
@@ -134,8 +133,8 @@ public final class MvccStore {
     }
 
     /**
-     * At startup, before any write: deletes obsolete copies of the index, and a checkpoint below {@code rowsMin} rows. So few are
-     * better read and verified after a crash.
+     * Deletes obsolete copies of the index, and a checkpoint of fewer than {@code rowsMin} rows: after a crash, it is
+     * better to read and verify such a small store in full. Call at startup, before any write.
      */
     public void pruneCheckpoint(StateMachineStorage engine, int rowsMin) {
         if (checkpointer.forgetIfBelow(rowsMin)) {
@@ -145,13 +144,12 @@ public final class MvccStore {
         }
     }
 
-    /** Starts a batch of commands. */
     public void beginBatch() {
         requireBatch(false);
         inBatch = true;
     }
 
-    /** The commands from now on are another log entry's. */
+    /** Marks the start of a log entry, which resets the per-entry limits on comparing and copying values. */
     public void beginEntry() {
         work.beginEntry();
     }
@@ -159,8 +157,8 @@ public final class MvccStore {
     /**
      * Puts a key.
      *
-     * @param budget of the answer, as for the next two: where it is exceeded, the command is executed all the same, and the
-     *     result is ANSWER_TOO_LARGE_APPLIED
+     * @param budget limits the response. If it is exceeded, the command still takes effect, and the result is
+     *     {@link EtcdError#ANSWER_TOO_LARGE_APPLIED}. This also applies to {@link #deleteRange} and {@link #txn}
      * @return KEY_NOT_FOUND, LEASE_NOT_FOUND, TOO_MANY_REQUESTS (nothing was put) or the response with its header
      */
     public Result<PutResponse> put(PutRequest request, LongFunction<ResponseHeader> headers, AnswerBudget budget)
@@ -170,7 +168,7 @@ public final class MvccStore {
         return whole(writer.put(request, headers, budget), budget);
     }
 
-    /** Deletes; if nothing matches, no revision is used up. */
+    /** Deletes a range of keys. The revision does not advance if no key matches. */
     public Result<DeleteRangeResponse> deleteRange(
             DeleteRangeRequest request, LongFunction<ResponseHeader> headers, AnswerBudget budget)
             throws StorageException {
@@ -181,8 +179,8 @@ public final class MvccStore {
     /**
      * Executes a transaction, as one revision if it writes anything.
      *
-     * @return KEY_NOT_FOUND, LEASE_NOT_FOUND, COMPACTED, FUTURE_REVISION, TOO_MUCH_COMPARED, TOO_MANY_REQUESTS (nothing of
-     *     it was executed) or the response
+     * @return the response, or an error. After KEY_NOT_FOUND, LEASE_NOT_FOUND, COMPACTED, FUTURE_REVISION,
+     *     TOO_MUCH_COMPARED or TOO_MANY_REQUESTS, nothing was executed
      */
     public Result<TxnResponse> txn(TxnRequest request, LongFunction<ResponseHeader> headers, AnswerBudget budget)
             throws StorageException {
@@ -197,12 +195,12 @@ public final class MvccStore {
     }
 
     /**
-     * Replaces a row by one with another form of the same value. No revision, no event, nothing in the index changes, so
-     * every reader must make the same of both.
+     * Replaces a row with another encoding of the same value, as re-encryption does. This creates no revision and no
+     * event, so both encodings must decode to the same value for every reader.
      *
-     * @param rowKey as {@code Revision.key} has it
-     * @param oldSha256 of the row that is to be replaced
-     * @return whether it was: not if it has been compacted, or is another one
+     * @param rowKey the row's key, from {@code Revision.key}
+     * @param oldSha256 the expected hash of the existing row
+     * @return false if the row has been compacted or its hash does not match
      */
     public boolean rewrite(byte[] rowKey, byte[] oldSha256, byte[] row) throws StorageException {
         requireBatch(true);
@@ -210,15 +208,15 @@ public final class MvccStore {
         return writer.rewrite(rowKey, oldSha256, row);
     }
 
-    /** What hashes of the key space hash in place of the stored rows, from now on. Any thread. */
+    /** Sets the decryptor that rows pass through before they are hashed. Thread-safe. */
     public void plainRows(RowDecryptor plainRows) {
         hashes.plainRows(plainRows);
     }
 
     /**
-     * Deletes the keys of a lease that ends, in one revision; the registry is told to detach each.
+     * Deletes the keys of a revoked or expired lease in one revision, and detaches each from the lease.
      *
-     * @param keys sorted; not the registry's own collection, which changes meanwhile
+     * @param keys a sorted copy of the lease's keys, since detaching modifies the registry's own collection
      */
     public void deleteKeys(List<byte[]> keys) {
         requireBatch(true);
@@ -226,10 +224,10 @@ public final class MvccStore {
     }
 
     /**
-     * Makes the history before {@code revision} unreadable. Its rows are deleted by {@link #compactStep}.
+     * Makes the history before {@code revision} unreadable. {@link #compactStep} deletes the rows later.
      *
-     * @return COMPACTED, FUTURE_REVISION, or the revision up to which {@link #finishedCompactRevision} must rise until the
-     *     rows are gone
+     * @return COMPACTED, FUTURE_REVISION, or the value that {@link #finishedCompactRevision} reaches once the rows are
+     *     deleted
      */
     public Result<Long> compact(long revision) {
         requireBatch(true);
@@ -244,16 +242,12 @@ public final class MvccStore {
         return Result.of(revision);
     }
 
-    /** The revision as of the commands executed so far, for the apply loop; readers may not see it yet. */
+    /** Returns the revision after the last executed command, even if unpublished. Call on the apply loop. */
     public long appliedRevision() {
         return writer.revision();
     }
 
-    /**
-     * Ends the batch: readers see it from now on.
-     *
-     * @return what it changed, ascending, for the watchers
-     */
+    /** Makes the batch visible to readers, and returns its watch events in revision order. */
     public List<RevisionEvents> endBatch() {
         requireBatch(true);
         inBatch = false;
@@ -267,17 +261,17 @@ public final class MvccStore {
         return changes;
     }
 
-    /** Whether a compaction has been asked for whose rows are not all deleted yet. On the apply loop. */
+    /** Returns whether a requested compaction has not finished deleting its rows. Call on the apply loop. */
     public boolean isCompacting() {
         return !compactor.isIdle();
     }
 
     /**
-     * Takes compaction further by one step. Between batches, on the apply loop.
+     * Runs one step of the pending compaction. Call on the apply loop, between batches.
      *
-     * @param rowsMax how many rows to delete at most; 1000 take one to three milliseconds
-     * @return whether another step would find work right now; false also while rows are being looked for in the
-     *     background, so call again later
+     * @param rowsMax the most rows to delete; 1000 take one to three milliseconds
+     * @return whether another step has work to do immediately. False also while the background scan is still finding
+     *     rows, so call again later
      */
     public boolean compactStep(int rowsMax) throws StorageException {
         requireBatch(false);
@@ -290,10 +284,10 @@ public final class MvccStore {
     }
 
     /**
-     * Takes a checkpoint of the key index further by one step, if one is due. Between batches, on the apply loop.
+     * Writes the next block of an index checkpoint, if one is due. Call on the apply loop, between batches.
      *
-     * @param rowsMin how many new rows are worth a checkpoint
-     * @return whether one is under way
+     * @param rowsMin the minimum number of new rows that justifies a checkpoint
+     * @return whether more blocks remain to be written
      */
     public boolean checkpointStep(int rowsMin) {
         requireBatch(false);
@@ -307,11 +301,11 @@ public final class MvccStore {
     }
 
     /**
-     * Reads, at the revision that is current at some moment during the call.
+     * Executes a range request against a state that is current at some moment during the call.
      *
-     * @param buffer gets the rows, if there is one: what it holds and the response, one behind the other, are the answer.
-     *     After a failure, of either kind, what it holds is void
-     * @param budget of what is put together on the heap
+     * @param buffer if not null, may receive the encoded rows. The full response is then its contents concatenated with
+     *     the returned message. After an error or exception, its contents are invalid
+     * @param budget limits the part of the response that is built on the heap
      * @return COMPACTED, FUTURE_REVISION, ANSWER_TOO_LARGE or the response with its header
      */
     public Result<RangeResponse> range(
@@ -343,7 +337,7 @@ public final class MvccStore {
                     return Result.failed(EtcdError.COMPACTED);
                 }
             }
-            // The state that was current at the start has been compacted since: there is a newer one.
+            // The revision being read was compacted concurrently, so retry at the current one.
             budget.restart();
         }
     }
@@ -361,7 +355,7 @@ public final class MvccStore {
                 Result<TxnResponse> result = txn.txn(request, headers);
                 return budget.isExceeded() ? Result.failed(EtcdError.ANSWER_TOO_LARGE) : result;
             } catch (CompactedException e) {
-                // As above.
+                // The revision being read was compacted concurrently, so retry at the current one.
                 budget.restart();
             }
         }
@@ -377,33 +371,31 @@ public final class MvccStore {
     }
 
     /**
-     * etcd's hash of the key space up to {@code revision} (0: the current one). Reads every row: for a read thread.
-     *
-     * @return COMPACTED, FUTURE_REVISION or the hash
+     * Returns etcd's hash of the key space up to {@code revision} (0 for the current one), or COMPACTED or
+     * FUTURE_REVISION. Reads every row, so call it on a read thread.
      */
     public Result<KvHash> hashKv(long revision) throws StorageException {
         return hashes.at(revision);
     }
 
     /**
-     * A hash of the same that is equal on members with equal data, whatever their compactions have deleted by now; etcd's is
-     * not while no key is alive. Also for a read thread.
+     * Returns a hash that is equal on members with equal data, however far their compactions have progressed.
+     * {@link #hashKv} does not guarantee that while no key is live. Reads every row, so call it on a read thread.
      */
     public Result<KvHash> comparableHash(long revision) throws StorageException {
         return hashes.comparable(revision);
     }
 
-    /** Compactions of a larger store take no hash, and read only the rows that they remove. Any thread. */
+    /** Sets the store size above which compactions compute no hash and read only obsolete rows. Thread-safe. */
     public void hashCompactionsUpTo(long storeBytes) {
         compactor.hashedBytesMax = storeBytes;
     }
 
-    /** The hashes that the latest compactions took on their way, newest first. */
+    /** Returns the hashes computed by the latest compactions, newest first. */
     public List<KvHash> compactionHashes() {
         return hashes.remembered();
     }
 
-    /** Past changes, for watchers. */
     public EventHistory history() {
         return history;
     }
@@ -418,23 +410,23 @@ public final class MvccStore {
         return index.compactedRevision();
     }
 
-    /** The newest compaction whose rows have all been deleted (flush the storage to have that committed); -1 if none. */
+    /** Returns the revision of the latest finished compaction, or -1. Flush the storage to commit its deletions. */
     public long finishedCompactRevision() {
         return compactor.finishedRevision();
     }
 
-    /** Keys alive now. */
+    /** Returns the number of keys at the current revision. */
     public long keys() {
         return index.published().live();
     }
 
-    /** Whether the key exists as of the commands executed so far. On the apply loop. */
+    /** Returns whether the key exists as of the commands executed so far. Call on the apply loop. */
     public boolean isApplied(ByteString key) {
         KeyEntry entry = index.find(key.toByteArray());
         return entry != null && entry.isLive();
     }
 
-    /** How many keys of the range are alive now. */
+    /** Returns the number of keys in the range at the current revision. */
     public long count(KeyRange range) {
         IndexSnapshot snapshot = index.published();
         return snapshot.count(range, snapshot.revision());
@@ -463,14 +455,14 @@ public final class MvccStore {
         });
     }
 
-    /** Keeps {@link #liveBytes} for these prefixes from now on. On the apply loop, or before it runs. */
+    /** Sets the prefixes for which {@link #liveBytes} is tracked. Call on the apply loop, or before it starts. */
     public void countLiveBytes(List<ByteString> prefixes) {
         if (!prefixes.equals(writer.usage().prefixes())) {
             writer.countUsage(prefixes);
         }
     }
 
-    /** The bytes of the current rows under a counted prefix. */
+    /** Returns the size of the live keys' latest rows under a prefix passed to {@link #countLiveBytes}. */
     public long liveBytes(ByteString prefix) {
         return writer.usage().bytes(prefix);
     }

@@ -9,11 +9,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rows that a compaction removes, from the index alone and in the order of their revisions. Each walk of the index finds a
- * bounded number. Confined to one thread at a time.
+ * Lists the rows that a compaction removes, in revision order, using only the index. Each pass over the index collects
+ * a bounded number of rows. Confined to one thread at a time.
  */
 final class ObsoleteRevisions {
-    /** @param entry set for a key's last obsolete row, so that the index keeps the others until they are found */
+    /**
+     * An obsolete row.
+     *
+     * @param entry the key's index entry, set only on its last obsolete row, so that the index keeps the key's obsolete
+     *     revisions until all of them are found
+     */
     private record Found(
             long main,
             long sub,
@@ -31,7 +36,7 @@ final class ObsoleteRevisions {
     private final List<Found> found = new ArrayList<>();
     private int taken;
 
-    /** The last row of the latest walk; null if that found all the rest. */
+    /** The last row collected by the latest pass over the index; null if no further pass is needed. */
     private @Nullable Found bound = new Found(-1, 0, false, null);
 
     ObsoleteRevisions(IndexSnapshot index, long revision, int chunkRows) {

@@ -5,7 +5,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLongArray;
 
-/** The bytes of the live rows under some prefixes. Written by the apply loop, read by any thread. */
+/** Tracks the size of the live rows under each given prefix. Written by the apply loop, read by any thread. */
 final class PrefixUsage {
 
     private final List<ByteString> prefixes;
@@ -37,7 +37,7 @@ final class PrefixUsage {
         return prefixes;
     }
 
-    /** 0 for a prefix that is not counted. */
+    /** Returns the size of the live rows under the prefix, or 0 if the prefix is not tracked. */
     long bytes(ByteString prefix) {
         int at = prefixes.indexOf(prefix);
         return at < 0 ? 0 : bytes.get(at);

@@ -27,25 +27,24 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A read transaction: sees the key space as of one revision, and what is left of the history before it. Used by one thread.
+ * A read transaction over the key space at one revision and its uncompacted history. Confined to one thread.
  *
- * <p>Readers take the index first and the rows after it, so that every row of the index's revision is there.
+ * <p>Take the index snapshot before opening the row reader, so that the reader has every row of that revision.
  *
- * <p>Ranges follow etcd's rules: find, filter, sort, limit, in this order, except that without a sort order and filters the
- * limit (and one more, to know whether there is more) applies to the finding already, even if a sort target makes the
- * result be sorted afterwards.
+ * <p>Ranges follow etcd's order: find, filter, sort, limit. Without a sort order or filters, only limit + 1 keys are
+ * found (the extra one determines {@code more}), even if a sort target then sorts the result.
  *
  * <p>Source: etcd's {@code server/etcdserver/txn/range.go}.
  */
 final class ReadTxn implements AutoCloseable {
 
-    /** The most keys that a small read returns: some dozen row reads. */
+    /** The largest limit of a range that is still cheap enough to run on an event loop. */
     private static final int SMALL_KEYS_MAX = 32;
 
-    /** How many rows the engine is asked for together: it may put them in an order in which they are found faster. */
+    /** The number of rows requested from the backend in one call, which lets it reorder the lookups for speed. */
     private static final int ROWS_AT_A_TIME = 16 * 1024;
 
-    /** What was being read has been compacted meanwhile. Never leaves the package: it becomes a retry, or an error. */
+    /** The revision being read was compacted concurrently. This package turns it into a retry or a client error. */
     static final class CompactedException extends Exception {
 
         @Serial
@@ -61,7 +60,7 @@ final class ReadTxn implements AutoCloseable {
     private final LongSupplier compactedRevision;
     private final AnswerBudget budget;
 
-    /** @param budget what is read beyond it is missing in the answer: the caller looks whether it is exceeded */
+    /** @param budget limits the response, which is incomplete if the budget is exceeded; the caller must check */
     ReadTxn(IndexSnapshot index, RowReader rows, LongSupplier compactedRevision, AnswerBudget budget) {
         this.index = index;
         this.rows = rows;
@@ -69,7 +68,7 @@ final class ReadTxn implements AutoCloseable {
         this.budget = budget;
     }
 
-    /** Whether a range touches few rows; tells it before it is executed. */
+    /** Returns whether a range request touches few rows, without executing it. */
     static boolean isSmall(RangeRequest request, IndexSnapshot index) {
         if (request.getRangeEnd().isEmpty()) {
             return true;
@@ -85,23 +84,18 @@ final class ReadTxn implements AutoCloseable {
         return index;
     }
 
-    /** The current revision. */
     long revision() {
         return index.revision();
     }
 
-    /** Throws if what was read at {@code atRevision} may have been compacted while it was read. */
+    /** Throws if {@code atRevision} is now compacted, since the data just read may then be incomplete. */
     void checkNotCompacted(long atRevision) throws CompactedException {
         if (atRevision < compactedRevision.getAsLong()) {
             throw new CompactedException();
         }
     }
 
-    /**
-     * The row of a put that the index knows.
-     *
-     * @param atRevision the revision being read
-     */
+    /** Reads the row of an indexed put, for a read at {@code atRevision}. */
     byte[] row(long main, long sub, long atRevision) throws StorageException, CompactedException {
         byte[] row = rows.get(Tables.KEY, Revision.key(main, sub));
         if (row == null) {
@@ -120,13 +114,12 @@ final class ReadTxn implements AutoCloseable {
                 + ": restore the member from a backup or another member");
     }
 
-    // ---- ranges ----
 
     /**
-     * Executes a range.
+     * Executes a range request.
      *
-     * @param buffer gets the rows that stay as they are stored, in place of the response; null if there is none
-     * @return COMPACTED, FUTURE_REVISION, or the response but for its header, whose revision is {@link #revision()}
+     * @param buffer if not null, receives the rows instead of the response, unless they need sorting or filtering
+     * @return COMPACTED, FUTURE_REVISION, or the response without its header, whose revision is {@link #revision()}
      */
     Result<RangeResponse.Builder> range(RangeRequest request, @Nullable AnswerBuffer buffer)
             throws StorageException, CompactedException {
@@ -189,7 +182,7 @@ final class ReadTxn implements AutoCloseable {
         return !budget.isExceeded();
     }
 
-    /** Comes from the index, without its value, where that is enough. */
+    /** Returns the i-th matching row. If no value is needed, rebuilds the row from the index where possible. */
     private byte[] foundRow(FoundRows found, int i) throws StorageException, CompactedException {
         byte[] indexed =
                 found.entries == null ? null : found.entries.get(i).rowWithoutValue(found.mains[i], found.subs[i]);
@@ -210,7 +203,7 @@ final class ReadTxn implements AutoCloseable {
         return found;
     }
 
-    /** Copies the rows from {@code from} on and before {@code to}, one after the other. */
+    /** Copies the matching rows at positions {@code from} (inclusive) to {@code to} (exclusive) into the buffer. */
     private void copy(FoundRows found, int from, int to, AnswerBuffer buffer)
             throws StorageException, CompactedException {
         List<byte[]> keys = new ArrayList<>(to - from);
@@ -251,7 +244,7 @@ final class ReadTxn implements AutoCloseable {
         return request.getLimit() > 0 ? request.getLimit() : Long.MAX_VALUE;
     }
 
-    /** How many to find. */
+    /** Returns how many keys to collect from the index: all if sorting or filtering, otherwise the limit plus 1. */
     private static long findLimit(RangeRequest request) {
         boolean ordered = request.getSortOrder() != SortOrder.NONE && !isKeyAscending(request);
         long limit = limit(request);
@@ -269,7 +262,7 @@ final class ReadTxn implements AutoCloseable {
                 || request.getMaxCreateRevision() != 0;
     }
 
-    /** Where the rows of a range are stored, in the order of their keys. */
+    /** Collects the revisions that address a range's rows, in key order. */
     private static final class FoundRows implements IndexSnapshot.Visitor {
 
         final long atRevision;
@@ -279,7 +272,7 @@ final class ReadTxn implements AutoCloseable {
         long[] subs = new long[16];
         int size;
 
-        /** Null if values are needed. */
+        /** The index entries of the matching keys, for keys-only reads; null if values are needed. */
         final @Nullable List<KeyEntry> entries;
 
         FoundRows(long atRevision, long limit, boolean needsValues, AnswerBudget budget) {
@@ -315,7 +308,6 @@ final class ReadTxn implements AutoCloseable {
         }
     }
 
-    // ---- transactions of ranges ----
 
     /** Executes a transaction that only reads. */
     Result<TxnResponse> txn(TxnRequest request, LongFunction<ResponseHeader> headers)
@@ -349,8 +341,8 @@ final class ReadTxn implements AutoCloseable {
     }
 
     /**
-     * What is wrong with the range of a transaction; null for any other operation. Unlike a range of its own, one in a
-     * transaction with a negative revision is compared with the compacted one.
+     * Returns the revision error of a range in a transaction, or null if it is valid or the operation is not a range.
+     * Unlike in a standalone range, a negative revision is compared with the compacted revision.
      */
     @Nullable
     EtcdError check(RequestOp op) {

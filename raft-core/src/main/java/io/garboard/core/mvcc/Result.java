@@ -3,11 +3,7 @@ package io.garboard.core.mvcc;
 import io.garboard.core.error.EtcdError;
 import org.jspecify.annotations.Nullable;
 
-/**
- * What a request led to: its response, or the error that the client gets. Exactly one of the two.
- *
- * @param <T> the response
- */
+/** The outcome of a request: either a response of type {@code T}, or an error for the client. */
 public final class Result<T> {
 
     private final @Nullable T value;
@@ -30,7 +26,7 @@ public final class Result<T> {
         return error == null;
     }
 
-    /** The response; only if {@link #isOk}. */
+    /** Returns the response. Throws unless {@link #isOk} is true. */
     public T value() {
         if (value == null) {
             throw new IllegalStateException("no value: " + error);
@@ -38,7 +34,7 @@ public final class Result<T> {
         return value;
     }
 
-    /** A failure as the result of something else. */
+    /** Returns this failure as a result of another type. Throws if this result is a success. */
     <U> Result<U> retyped() {
         if (error == null) {
             throw new IllegalStateException("no failure");
@@ -46,7 +42,7 @@ public final class Result<T> {
         return failed(error);
     }
 
-    /** The error, or null if it went well. */
+    /** Returns the error, or null on success. */
     public @Nullable EtcdError error() {
         return error;
     }

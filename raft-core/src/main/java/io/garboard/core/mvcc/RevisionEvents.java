@@ -3,9 +3,8 @@ package io.garboard.core.mvcc;
 import java.util.List;
 
 /**
- * Everything that one revision changed, in the order of the sub-revisions. Watchers get it in one piece.
+ * All events of one main revision, in sub-revision order. Watchers receive them together.
  *
- * @param revision the main revision
  * @param events empty if there were too many to keep in memory; watchers then read them from history
  */
 public record RevisionEvents(long revision, List<Event> events) {}

@@ -11,12 +11,12 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The rows of a range request that pass its revision filters, in the order it asks for, as many as it wants. Rows that
- * compare as equal stay in the order of their keys (etcd leaves their order open). Confined to one thread.
+ * Applies a range request's revision filters, sort order and limit to its rows. Rows that compare as equal stay in key
+ * order (etcd leaves their order unspecified). Confined to one thread.
  */
 final class RowSelection {
 
-    /** A row with what it is sorted by. */
+    /** A row and its sort key. */
     private static final class Item {
         final byte[] row;
         final long number;
@@ -34,7 +34,7 @@ final class RowSelection {
     private final RangeRequest request;
     private final long rowsMax;
     private final AnswerBudget budget;
-    /** Whether all that is needed of a row is there without its value, which is most of it. */
+    /** Whether rows are kept without their values, to save memory: neither the response nor the sort needs them. */
     private final boolean dropsValues;
 
     private final Comparator<Item> order;
@@ -42,7 +42,6 @@ final class RowSelection {
     private final List<Item> items = new ArrayList<>();
     private long admitted;
 
-    /** @param rowsMax how many rows are wanted */
     RowSelection(RangeRequest request, long rowsMax, AnswerBudget budget) {
         this.request = request;
         this.rowsMax = rowsMax;
@@ -54,7 +53,7 @@ final class RowSelection {
         this.order = request.getSortOrder() == SortOrder.DESCEND ? ascending.reversed() : ascending;
     }
 
-    /** Whether the filters on the modification revision let a row through; tells it before the row is read. */
+    /** Returns whether a revision passes the mod_revision filters, which can be checked before reading its row. */
     boolean admitsModRevision(long revision) {
         return admits(revision, request.getMinModRevision(), request.getMaxModRevision());
     }
@@ -63,7 +62,7 @@ final class RowSelection {
         return (greatest == 0 || revision <= greatest) && (least == 0 || revision >= least);
     }
 
-    /** Adds a row; rows come in the order of their keys. */
+    /** Adds a row if it passes the create_revision filters. Rows must be added in key order. */
     void add(byte[] row) throws StorageException {
         fields.read(row);
         if (!admits(fields.createRevision(), request.getMinCreateRevision(), request.getMaxCreateRevision())) {
@@ -89,7 +88,7 @@ final class RowSelection {
         };
     }
 
-    /** Only the first rows are of use, and only these are kept. */
+    /** Sorts the rows, and discards those beyond the limit. */
     private void sort() {
         items.sort(order);
         while (items.size() > rowsMax) {
@@ -97,7 +96,7 @@ final class RowSelection {
         }
     }
 
-    /** The first rows. */
+    /** Returns the rows in the requested order, up to the limit. */
     List<byte[]> sorted() {
         sort();
         List<byte[]> rows = new ArrayList<>(items.size());
@@ -105,7 +104,7 @@ final class RowSelection {
         return rows;
     }
 
-    /** Whether there are more rows than are wanted. */
+    /** Returns whether more rows passed the filters than the limit allows. */
     boolean hasMore() {
         return admitted > rowsMax;
     }

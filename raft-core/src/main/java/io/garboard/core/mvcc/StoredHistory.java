@@ -13,14 +13,14 @@ import java.util.List;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Reads changes back from the rows of the key table. Any thread. */
+/** Reconstructs past events from the rows of the key table. Thread-safe. */
 final class StoredHistory implements EventHistory {
 
     private final BufferedStorage storage;
     private final KeyIndex index;
     private final long deletionBytesMax;
 
-    /** @param deletionBytesMax the heap that the delete events of one revision may take */
+    /** @param deletionBytesMax the heap limit for the DELETE events of one revision */
     StoredHistory(BufferedStorage storage, KeyIndex index, long deletionBytesMax) {
         this.storage = storage;
         this.index = index;
@@ -57,7 +57,7 @@ final class StoredHistory implements EventHistory {
         return fromRevision < index.compactedRevision() ? null : reading.finish(fromRevision);
     }
 
-    /** Finds the keys in the index, so that the cost follows the range and not the revision. */
+    /** Finds the keys through the index, so the cost depends on the size of the range, not of the revision. */
     @Override
     public @Nullable Batch read(long revision, KeyRange range) throws StorageException {
         IndexSnapshot snapshot = index.published();
@@ -107,7 +107,7 @@ final class StoredHistory implements EventHistory {
         }
     }
 
-    /** One call's way through the rows. */
+    /** Turns the rows scanned by one read call into a batch of events. */
     private final class Reading {
         private final IndexSnapshot index;
         private final long compactedRevision;
@@ -128,7 +128,7 @@ final class StoredHistory implements EventHistory {
             this.bytesMax = bytesMax;
         }
 
-        /** @return false if the row was not taken, because what is there already is enough */
+        /** Adds the event of the cursor's row. Returns false if a limit is reached and the scan must stop. */
         boolean add(byte[] rowKey, RowCursor cursor) throws StorageException {
             long rowMain = Revision.mainOf(rowKey);
             if (rowMain != main) {

@@ -16,12 +16,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which branch each transaction takes, the nested ones included, in the order in which a walk over the taken branches meets
- * them. Decided once, on the state before the transaction. Confined to one thread.
+ * Decides which branch a transaction and each of its nested transactions take, and stores the results in depth-first
+ * order. All comparisons see the state before the transaction. Confined to one thread.
  *
- * <p>Of the comparisons: a missing key compares like one whose numbers are all 0, but its value equals nothing and is not
- * unequal to anything either: such a comparison fails. With a range, every key in it must match, and an empty range counts
- * as a missing key.
+ * <p>A missing key compares as if its numeric fields were 0, but every comparison of its value fails. With a range,
+ * every key must match, and an empty range counts as a missing key.
  *
  * <p>Source: etcd's {@code server/etcdserver/txn/txn.go}.
  */
@@ -29,7 +28,7 @@ final class TxnBranches {
 
     private final ReadTxn before;
     private final EntryWork work;
-    /** Whether this is the apply loop, which may use what entries say of the present; others read the rows. */
+    /** True on the apply loop, which may take key metadata from the index. Other threads must read the rows. */
     private final boolean writer;
 
     private final KeyValueRow fields = new KeyValueRow();
@@ -44,7 +43,7 @@ final class TxnBranches {
         this.writer = writer;
     }
 
-    /** Evaluates every comparison, unless that {@link #takesTooLong}. */
+    /** Evaluates the comparisons, stopping at the work limit. The caller must check {@link #takesTooLong}. */
     static TxnBranches decide(TxnRequest request, ReadTxn before, EntryWork work, boolean writer)
             throws StorageException, CompactedException {
         TxnBranches branches = new TxnBranches(before, work, writer);
@@ -62,17 +61,17 @@ final class TxnBranches {
         }
     }
 
-    /** Whether {@code work} did not allow all the comparisons: then nothing is decided. */
+    /** Returns whether the comparisons exceeded the work limit, in which case their results are invalid. */
     boolean takesTooLong() {
         return tooLong;
     }
 
-    /** Starts a walk over the taken branches. */
+    /** Resets {@link #takeNext} to the outermost transaction. */
     void rewind() {
         next = 0;
     }
 
-    /** Whether the comparisons of the transaction that the walk meets next held. */
+    /** Returns whether the comparisons of the next transaction, in depth-first order, succeeded. */
     boolean takeNext() {
         return succeeded.get(next++);
     }
@@ -81,14 +80,14 @@ final class TxnBranches {
         return succeeded ? request.getSuccessList() : request.getFailureList();
     }
 
-    /** Says what is wrong with an operation; null if nothing is. */
+    /** Validates an operation, and returns its error or null. */
     @FunctionalInterface
     interface Check {
         @Nullable
         EtcdError apply(RequestOp op) throws StorageException;
     }
 
-    /** The first error that {@code check} finds in an operation that will be executed, nested ones included, or null. */
+    /** Returns the first error that {@code check} finds in the taken branches, nested ones included, or null. */
     @Nullable
     EtcdError firstError(TxnRequest request, Check check) throws StorageException {
         rewind();
@@ -105,7 +104,6 @@ final class TxnBranches {
         return null;
     }
 
-    // ---- comparisons ----
 
     private boolean holdAll(List<Compare> compares) throws StorageException, CompactedException {
         for (Compare compare : compares) {
@@ -182,7 +180,7 @@ final class TxnBranches {
         return row;
     }
 
-    /** Finds the current revision of a key that was just seen alive; a compaction may have come in between. */
+    /** Returns the list position of a live key's current revision. Throws if a compaction has just removed it. */
     private int find(long[] list) throws CompactedException {
         int at = RevisionList.find(list, before.revision());
         if (at < 0 || RevisionList.isTombstone(list, at)) {
@@ -191,7 +189,7 @@ final class TxnBranches {
         return at;
     }
 
-    /** The number to compare with, if the request carries the one that fits the target; else 0. */
+    /** Returns the comparison's numeric operand, or 0 if the request sets none for its target. */
     private static long number(Compare compare) {
         return switch (compare.getTarget()) {
             case VERSION -> compare.getVersion();

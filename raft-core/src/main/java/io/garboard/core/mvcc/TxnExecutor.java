@@ -16,9 +16,9 @@ import java.util.function.LongSupplier;
 /**
  * Executes transactions that write. Confined to the apply loop.
  *
- * <p>A transaction decides all its branches on the state before it, checks every operation it will execute, first the puts
- * and then the ranges, and only then executes them: so a failure leaves nothing behind. Its operations see what earlier
- * ones of it wrote.
+ * <p>All branches are decided on the state before the transaction. The chosen operations are all validated, in request
+ * order, before any is executed, so an invalid transaction changes nothing. Each operation sees the writes of earlier
+ * ones.
  *
  * <p>Source: etcd's {@code server/etcdserver/txn}.
  */
@@ -88,7 +88,7 @@ final class TxnExecutor {
                 response.setResponseTxn(
                         execute(op.getRequestTxn(), branches, budget).setHeader(ResponseHeader.getDefaultInstance()));
             case REQUEST_NOT_SET -> {
-                // Refused before it gets here; etcd's answer is an empty one too.
+                // Request validation rejects this earlier. etcd also returns an empty response here.
             }
         }
         return response.build();
@@ -103,7 +103,7 @@ final class TxnExecutor {
         return result.value().setHeader(nestedHeader());
     }
 
-    /** What the transaction sees now. Not to be closed: its rows are read by the batch's reader. */
+    /** Returns a view that includes the transaction's own writes. Do not close it: it shares the batch's reader. */
     private ReadTxn read(AnswerBudget budget) {
         return new ReadTxn(index.current(writer.visibleRevision()), writer.reader(), compactedRevision, budget);
     }

@@ -15,26 +15,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Feeds the state machine: committed entries, in their order, as many at a time as have come in, and then the reads that
- * waited for them.
+ * Applies committed entries to the state machine, in order and in batches, then releases the reads that waited.
  *
- * <p>Its steps never overlap, and nothing else may use it but for {@link #start}, {@link #wake} and {@link #close}; the raft loop adds to the queues.
- * What the state machine throws halts the member, and ends this loop.
+ * <p>The loop's steps never overlap. The Raft loop fills its queues; other threads may call only {@link #start},
+ * {@link #wake} and {@link #close}. An exception from the state machine halts the member and ends the loop.
  */
 final class ApplyLoop {
 
     private static final Logger LOG = LoggerFactory.getLogger(ApplyLoop.class);
 
-    /** Readers see a batch, and its proposals are answered, when all of it is applied: so it must not grow too long. */
+    /** Limits an apply batch, because its writes become visible and get responses only when all are applied. */
     private static final long BATCH_BYTES = 1 << 20;
 
-    /** When to ask again whether there is room. */
+    /** The retry delay while the state machine has no room for more entries. */
     private static final long ROOM_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
-    /** How many batches, one for each step of the raft loop, may wait. */
+    /** The capacity of each input queue, in batches handed over by the Raft loop. */
     private static final int QUEUED_BATCHES = 1024;
 
-    /** Reads that may go on once {@code index} is applied. */
+    /** Linearizable reads that may proceed once {@code index} is applied. */
     private record Reads(long index, List<ReadIndexCallback> callbacks) {}
 
     private final NodeState state;
@@ -46,18 +45,18 @@ final class ApplyLoop {
     private final BoundedQueue<List<CommittedEntry>> committed = new BoundedQueue<>(QUEUED_BATCHES);
     private final BoundedQueue<Reads> reads = new BoundedQueue<>(QUEUED_BATCHES);
 
-    /** What is to be applied next. */
+    /** Entries taken from the queue and not applied yet. */
     private final List<CommittedEntry> gathered = new ArrayList<>();
-    /** The state machine had none when it was asked last. */
+    /** Whether the state machine had no room for any entry at the last attempt. */
     private boolean waitsForRoom;
-    /** Whoever waits has been told that nothing is applied any more. */
+    /** Whether the waiting proposals have already been failed during the current apply stall. */
     private boolean gaveUp;
 
     private final ArrayDeque<Reads> waitingReads = new ArrayDeque<>();
     private Leadership leadershipSeen = Leadership.NONE;
-    /** The last entry that the log held at the start; 0 once it is applied. */
+    /** The WAL's last index at startup; 0 once that entry is applied. */
     private long lastReplayedIndex;
-    /** The last term that this member led and has applied an entry of. */
+    /** The latest term in which this member, as leader, has applied an entry of its own term. */
     private long termCaughtUp;
 
     ApplyLoop(NodeEnvironment environment, NodeState state, StateMachine stateMachine, Runnable wakeRaftLoop) {
@@ -78,19 +77,19 @@ final class ApplyLoop {
         loop.wake();
     }
 
-    /** Applies what is left, once the raft loop has ended, and waits for that. */
+    /** Applies the remaining entries and waits for the loop to end. Call after the Raft loop has ended. */
     void close() {
         loop.close();
     }
 
-    // ---- the raft loop ----
+    // Methods called by the Raft loop.
 
-    /** Whether a batch of entries, and one of reads, can be added. */
+    /** Returns whether another batch of committed entries can be queued. */
     boolean hasRoom() {
         return !committed.isFull();
     }
 
-    /** @param here whether the caller's thread may apply it */
+    /** @param here whether the calling thread may apply the batch itself if the apply loop is idle */
     void enqueueCommitted(List<CommittedEntry> batch, boolean here) {
         committed.offer(batch);
         if (here) {
@@ -108,13 +107,13 @@ final class ApplyLoop {
         return !reads.isFull();
     }
 
-    /** Reads that may go on once {@code index} is applied. */
+    /** Queues linearizable reads that may proceed once {@code index} is applied. */
     void enqueueReads(long index, List<ReadIndexCallback> callbacks) {
         reads.offer(new Reads(index, callbacks));
         loop.wake();
     }
 
-    // ---- the loop ----
+    // Methods that run on the apply loop.
 
     private long step() {
         if (state.applyLoopEnded) {
@@ -148,16 +147,12 @@ final class ApplyLoop {
                 || !Objects.equals(state.toInstall, state.installed);
     }
 
-    /**
-     * Does everything that is to be done now, or a good piece of it.
-     *
-     * @return for how many nanoseconds there is nothing to do unless something comes in
-     */
+    /** Does a bounded amount of pending work. Returns how many nanoseconds the loop may sleep unless woken. */
     long doWork() {
         if (gathered.isEmpty()) {
             gather();
         }
-        // After gathering: what was committed under a new leadership comes after its announcement.
+        // Announce after gathering, so that listeners learn of a new leader before its entries are applied.
         announceLeadership();
         waitsForRoom = !gathered.isEmpty() && apply() == 0;
         boolean refused = waitsForRoom && stateMachine.isRefused();
@@ -205,7 +200,7 @@ final class ApplyLoop {
         }
     }
 
-    /** Returns how many entries were applied; there may be no room for any. */
+    /** Applies the gathered entries, and returns how many; 0 if the state machine has no room. */
     private int apply() {
         List<CommittedEntry> waiting = List.copyOf(gathered);
         int count = stateMachine.apply(waiting);
@@ -252,7 +247,7 @@ final class ApplyLoop {
         }
     }
 
-    /** Nothing is added from when a snapshot is announced until the raft loop has heard that it is installed. */
+    /** Installs a pending snapshot once all queued entries are applied. The Raft loop queues no more meanwhile. */
     private void install() {
         SnapshotInstall snapshot = state.toInstall;
         if (snapshot == null || snapshot.equals(state.installed) || !committed.isEmpty() || !gathered.isEmpty()) {
@@ -275,7 +270,7 @@ final class ApplyLoop {
         }
     }
 
-    /** Nothing is applied any more: ends the requests that wait for it. The raft loop adds none meanwhile. */
+    /** Fails the waiting proposals and reads during an apply stall. The Raft loop adds none meanwhile. */
     private void giveUp() {
         if (!gaveUp) {
             gaveUp = true;
@@ -297,7 +292,7 @@ final class ApplyLoop {
         }
     }
 
-    /** Ends everything that still waits. */
+    /** Fails the remaining proposals and reads when the loop ends. */
     private void abandon() {
         for (List<CommittedEntry> batch = committed.poll(); batch != null; batch = committed.poll()) {
             gathered.addAll(batch);

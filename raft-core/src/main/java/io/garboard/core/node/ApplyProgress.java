@@ -5,12 +5,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notices when nothing is applied any more although entries wait for it: for an election timeout if the engine refuses
- * them, after which others would take over from a leader that is dead; and for as long as a request may take if it is
- * merely slow. This member then leaves the leadership to others, and those who wait for it are told so. All that ends with
- * the next entry that is applied.
+ * Detects an apply stall: committed entries are waiting, but none is applied. If the backend refuses writes, a stall is
+ * declared after one election timeout, the time in which a dead leader would be replaced. If the backend is only slow,
+ * it is declared after the request timeout. A stalled member avoids leadership and fails waiting requests, until it
+ * applies the next entry.
  *
- * <p>Confined to the raft loop.
+ * <p>Confined to the Raft loop.
  */
 final class ApplyProgress {
 
@@ -28,7 +28,7 @@ final class ApplyProgress {
         this.core = core;
     }
 
-    /** @param busy it has something else to do for now */
+    /** @param busy whether a snapshot is being installed, which does not count as a stall */
     void tick(boolean busy) {
         long before = appliedIndex;
         appliedIndex = state.appliedIndex;

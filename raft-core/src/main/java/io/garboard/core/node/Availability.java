@@ -6,7 +6,10 @@ import io.garboard.core.raft.RaftCore;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Decides whether clients are better off with another member. Confined to the raft loop. */
+/**
+ * Decides whether clients should use another member: when this one has a stalled WAL fsync, an apply stall, or no
+ * leader for an election timeout, and the cluster has several voters. Confined to the Raft loop.
+ */
 final class Availability {
 
     private static final Logger LOG = LoggerFactory.getLogger(Availability.class);
@@ -18,7 +21,10 @@ final class Availability {
     private long leaderlessTicks;
     private long knownCommitIndex;
 
-    /** As of half an election timeout into the current fsync. Shared storage does not stall for all members at the same instant. */
+    /**
+     * The known commit index half an election timeout into the current fsync. It is sampled late because shared storage
+     * does not stall for all members at the same instant.
+     */
     private long commitIndexAtStall;
 
     Availability(NodeConfig config, NodeState state, RaftCore core, WalWriter wal) {
@@ -32,7 +38,7 @@ final class Availability {
         leaderlessTicks++;
     }
 
-    /** Also for entries that a full WAL cannot take. */
+    /** Records the leader's commit index, even from appends that are ignored because the WAL queue is full. */
     void heard(Message message) {
         if (message instanceof Message.AppendRequest append) {
             knownCommitIndex = Math.max(knownCommitIndex, append.commitIndex());
@@ -68,7 +74,7 @@ final class Availability {
         }
     }
 
-    /** Whether the others commit without this member, or it would not learn that they do. */
+    /** Returns whether the other members are committing without this one, or could be doing so unnoticed. */
     private boolean mayBeOutpaced() {
         return knownCommitIndex > commitIndexAtStall
                 || !core.hasFreshLeader()
@@ -88,9 +94,9 @@ final class Availability {
     }
 
     /**
-     * Whether a follower should stop answering heartbeats, so that its leader neither counts on it nor resends entries. This comes
-     * late enough for the requests that it had accepted to finish. Only a minority can lack a committed entry, so the leader
-     * keeps its quorum.
+     * Returns whether a follower with a stalled WAL should ignore heartbeats, so that its leader neither counts on it
+     * nor resends entries. The delay of three election timeouts lets accepted requests finish. Only a minority can lack
+     * a committed entry, so the leader keeps its quorum.
      */
     boolean withdraws() {
         return wal.fsyncTicks() >= 3L * electionTicks && state.fallsBehind && knownCommitIndex > core.durableIndex();

@@ -6,11 +6,10 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A bounded queue for any number of producers and one consumer, without locks. What happens when it is full is up to the
- * producer, who is told.
+ * A bounded, lock-free queue for many producers and one consumer. A full queue returns an error to the producer.
  *
- * <p>A producer claims a place by raising {@code tail}, then fills it; closing marks {@code tail}, so that after it the
- * set of accepted items is fixed and the consumer can wait for the last of them to be filled in.
+ * <p>A producer claims a slot by incrementing {@code tail}, then fills it. Closing sets a bit in {@code tail}, which
+ * fixes the set of accepted items, so the consumer can wait for the last slots to be filled.
  */
 final class BoundedQueue<T> {
 
@@ -18,9 +17,9 @@ final class BoundedQueue<T> {
 
     private final int mask;
     private final AtomicReferenceArray<@Nullable T> places;
-    /** How many items were ever accepted, and whether it is closed. */
+    /** The number of items ever accepted, plus the {@link #CLOSED} bit. */
     private final AtomicLong tail = new AtomicLong();
-    /** How many were ever taken. Written by the consumer. */
+    /** The number of items ever removed. Written only by the consumer. */
     private final AtomicLong head = new AtomicLong();
 
     /** @param capacity rounded up to a power of two */
@@ -30,7 +29,7 @@ final class BoundedQueue<T> {
         this.places = new AtomicReferenceArray<>(size);
     }
 
-    /** Adds an item. If it cannot, returns the error that a request gets for it: too many wait, or the queue is closed. */
+    /** Adds an item. Returns null on success, TOO_MANY_REQUESTS if the queue is full, or STOPPED if closed. */
     @Nullable
     EtcdError offer(T item) {
         while (true) {
@@ -42,15 +41,14 @@ final class BoundedQueue<T> {
                 return EtcdError.TOO_MANY_REQUESTS;
             }
             if (tail.compareAndSet(place, place + 1)) {
-                // A full store: the producer looks next whether the consumer sleeps, and must not look before this is
-                // seen.
+                // Not lazySet: the item must be visible before the producer checks whether the consumer sleeps.
                 places.set((int) place & mask, item);
                 return null;
             }
         }
     }
 
-    /** Takes the oldest item; null if there is none. For the consumer. */
+    /** Removes and returns the oldest item, or null if there is none. Only the consumer may call this. */
     @Nullable
     T poll() {
         long place = head.get();
@@ -62,7 +60,7 @@ final class BoundedQueue<T> {
         return item;
     }
 
-    /** The oldest item without taking it; null if there is none. For the consumer. */
+    /** Returns the oldest item without removing it, or null if there is none. Only the consumer may call this. */
     @Nullable
     T peek() {
         return places.get((int) head.get() & mask);
@@ -85,14 +83,14 @@ final class BoundedQueue<T> {
         return tail.get() & ~CLOSED;
     }
 
-    /** Accepts nothing any more. */
+    /** Rejects further items. Queued items can still be removed. */
     void close() {
         tail.getAndUpdate(value -> value | CLOSED);
     }
 
     /**
-     * As {@link #poll}, but waits for a producer that has claimed the next place and not filled it yet: after {@link
-     * #close}, null means that nothing ever comes any more.
+     * Removes the oldest item like {@link #poll}, but waits for a producer that has claimed the next slot and not
+     * filled it yet. After {@link #close}, null therefore means that the queue is drained.
      */
     @Nullable
     T take() {

@@ -1,15 +1,14 @@
 package io.garboard.core.node;
 
 /**
- * Stops the member when it must not go on: a failed write or force of the log, a broken invariant, a state machine that
- * threw. Diverging or answering on is the only outcome worse than stopping.
+ * Stops the member after a fatal error: a failed WAL write or fsync, a broken invariant, or an exception from the state
+ * machine. Stopping is safer than diverging or continuing to serve requests.
  */
 @FunctionalInterface
 public interface FaultHandler {
 
     /**
-     * Ends the process. In production it does not return; where it does (tests), the loop that called it does nothing
-     * more. Called from any thread.
+     * Ends the process. Only in tests does this return, and the calling loop then stops. Must be thread-safe.
      *
      * @param reason one sentence for the operator: what failed and where
      */

@@ -3,11 +3,12 @@ package io.garboard.core.node;
 import io.garboard.core.raft.RaftCore;
 
 /**
- * Shortens the wait for the first election after a start ({@code --initial-election-tick-advance}): once a majority is
- * reached and no leader has been heard of, all but two ticks of the election timeout are taken for passed. A leader that
- * there is may take longer to come back to a member that was away, so this is done with pre-votes only, which it survives.
+ * Shortens the wait for the first election after startup ({@code --initial-election-tick-advance}). Once a quorum is
+ * reachable and no leader is known, the election timer is advanced to two ticks before the timeout. An existing leader
+ * may take longer than that to reconnect, so this is done only with pre-vote, which does not depose it.
  *
- * <p>Confined to the raft loop. Source: etcd's {@code adjustTicks} (server/etcdserver/server.go), which does it always.
+ * <p>Confined to the Raft loop. Source: etcd's {@code adjustTicks} (server/etcdserver/server.go), which does not
+ * require pre-vote.
  */
 final class FirstElection {
 
@@ -28,7 +29,7 @@ final class FirstElection {
         this.over = !config.advancesFirstElection() || !config.preVote();
     }
 
-    /** With each tick, after the core's. */
+    /** Call on every tick, after {@link RaftCore#tick}. */
     void tick() {
         ticks++;
         over |= core.leaderId() != 0 || ticks >= config.electionTicks();

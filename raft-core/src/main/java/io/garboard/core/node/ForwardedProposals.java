@@ -12,16 +12,15 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * What other members have sent to this one to be put into the log, because they think that it leads. Confined to the raft
- * loop.
+ * Queues the proposal groups that other members forward to this one as their leader. Confined to the Raft loop.
  *
- * <p>A group is meant for the leader of one term, and is put into an entry of that term once or never, even if its message
- * comes twice: within a term, only sequence numbers that ascend are taken. What will never be taken is refused, so that its
- * sender need not wait; what may have been taken is never refused.
+ * <p>A group is addressed to one term, and is appended in that term at most once, even if its message is duplicated:
+ * only ascending sequence numbers are accepted. A group that will never be appended is rejected, so that its sender
+ * need not wait. A group that may have been appended is never rejected.
  */
 final class ForwardedProposals {
 
-    /** Members times their incarnations in one term. */
+    /** The most senders tracked per term. Each member counts once per restart and entry type. */
     private static final int ORIGINS_MAX = 4096;
 
     private record Source(long memberId, long incarnation, EntryType type) {}
@@ -33,10 +32,10 @@ final class ForwardedProposals {
     private final Consumer<ProposalDropped> answers;
     private final ArrayDeque<Waiting> commands = new ArrayDeque<>();
     private final ArrayDeque<Waiting> changes = new ArrayDeque<>();
-    /** The last sequence number seen of each in {@link #term}. */
+    /** The highest sequence number received from each sender in {@link #term}. */
     private final Map<Source, Long> lastSeen = new HashMap<>();
 
-    /** The last term this member led, as far as it was seen to. */
+    /** The latest term in which this member was observed to be the leader. */
     private long term;
 
     private long bytes;
@@ -51,7 +50,7 @@ final class ForwardedProposals {
     void receive(ProposeRequest request) {
         observe();
         if (request.term() != term) {
-            // Led in an earlier life, or before the last time it led: it may have been taken then.
+            // Do not reject: this member may have appended the group in that term, or before a restart.
             return;
         }
         EntryType type = request.proposed().type();
@@ -62,7 +61,7 @@ final class ForwardedProposals {
             return;
         }
         if (last == null && lastSeen.size() >= ORIGINS_MAX) {
-            // Not noted, but no copy of it finds room in this term either.
+            // Safe to reject without recording it: the map stays full in this term, so duplicates are rejected too.
             drop(request);
             return;
         }
@@ -75,7 +74,7 @@ final class ForwardedProposals {
         queue(type).addLast(new Waiting(request, ticks));
     }
 
-    /** Follows the changes of its part: a member that does not lead any more refuses what it has not put into the log. */
+    /** Tracks role and term changes. After losing leadership, rejects the proposals that are still queued. */
     void observe() {
         if (core.role() == RoleKind.LEADER && core.term() != term) {
             stop();
@@ -90,12 +89,12 @@ final class ForwardedProposals {
         return core.role() == RoleKind.LEADER && core.term() == inTerm;
     }
 
-    /** Whether the next group of this type is one that may go into the log now. */
+    /** Returns whether a forwarded group of this type is queued and may be appended now. */
     boolean hasNext(EntryType type) {
         return !queue(type).isEmpty() && core.mayPropose(type) && leads(term);
     }
 
-    /** Takes the next group out, for the log; only after {@link #hasNext}. */
+    /** Removes the next group and returns its entry data. Call only if {@link #hasNext} is true. */
     byte[] next(EntryType type) {
         ProposeRequest request = queue(type).removeFirst().request;
         bytes -= request.proposed().sizeBytes();
@@ -117,7 +116,7 @@ final class ForwardedProposals {
         }
     }
 
-    /** Refuses all that wait. */
+    /** Rejects all queued proposals. */
     void stop() {
         commands.forEach(waiting -> drop(waiting.request));
         commands.clear();

@@ -5,7 +5,7 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Times the WAL's fsyncs so that other threads see one that hangs, even if it blocks the Raft loop. Thread-safe. */
+/** Times WAL fsyncs, so that other threads can detect a hung one even if it blocks the Raft loop. Thread-safe. */
 final class FsyncTimer {
     private static final Logger LOG = LoggerFactory.getLogger(FsyncTimer.class);
     private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -34,7 +34,7 @@ final class FsyncTimer {
             slowEndedNanos = nowNanos;
         }
         if (tookNanos > WARN_NANOS) {
-            // etcd's message and fields, which log alerts look for.
+            // Use etcd's message and fields, because log alerts match them.
             LOG.atWarn()
                     .addKeyValue("took", TimeUnit.NANOSECONDS.toMillis(tookNanos) / 1e3 + "s")
                     .addKeyValue("expected-duration", "1s")

@@ -1,31 +1,29 @@
 package io.garboard.core.node;
 
 /**
- * Who leads, as far as this member knows.
+ * This member's view of the current term and leader.
  *
- * @param term the current term
- * @param leaderId 0 if none is known
- * @param isLeader whether it is this member
+ * @param leaderId 0 if no leader is known
+ * @param isLeader whether this member is the leader
  */
 public record Leadership(long term, long leaderId, boolean isLeader) {
 
-    /** Before anything is known. */
+    /** The initial value, before any term or leader is known. */
     static final Leadership NONE = new Leadership(0, 0, false);
 
-    /** Hears of changes of leadership. */
     @FunctionalInterface
     public interface Listener {
 
         /**
-         * The leader or the term is another one. Called on the apply loop, between batches and before the first batch that
-         * was committed under the new leadership. Short-lived states may be skipped, so compare terms: the same leader in a
-         * later term has been deposed between.
+         * Reports a new leader or term. Called on the apply loop, between batches and before the first batch committed
+         * under the new leadership. Short-lived states may be skipped, so compare terms: the same leader in a later
+         * term was deposed in between.
          */
         void leadershipChanged(Leadership leadership);
 
         /**
-         * This member leads, as it was told last, and has applied everything that earlier terms committed. Called on the
-         * apply loop, once a term: what an earlier leader decided is not still to come.
+         * Reports that this member, as leader, has applied everything committed in earlier terms, so no decision of an
+         * earlier leader can still take effect. Called on the apply loop, at most once per term.
          */
         default void caughtUp() {}
     }

@@ -7,20 +7,23 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Which entries the log keeps although the state has them durably: some, for members that lag a little; those that a member
- * that is there still needs; and those that come after a snapshot that a member is about to install. Confined to the raft
- * loop.
+ * Decides which WAL entries to keep after the backend has made them durable: a fixed number for slightly lagging
+ * members, those that an active follower still needs, and those after a snapshot that a member is about to install.
+ * Confined to the Raft loop.
  *
- * <p>What others need is kept within bounds, beyond which they get a snapshot, or another one.
+ * <p>Retention for other members is bounded. A member that falls further behind gets a new snapshot.
  */
 final class LogRetention {
 
-    /** Entries kept for others: their places in the log take 20 bytes of memory each. */
+    /** The most entries retained for lagging members. Each takes 20 bytes of heap in the WAL's index. */
     private static final long ENTRIES_FOR_OTHERS = HeapShare.of(1 << 20);
-    /** A segment of tiny entries could otherwise take more of a small heap than that. */
+    /**
+     * The number of entries after which a new WAL segment is started. Without this limit, the in-memory index of one
+     * segment of tiny entries could take too much of a small heap.
+     */
     private static final long SEGMENT_ENTRIES_MAX = HeapShare.of(1 << 20);
 
-    /** How much larger the log may get while a snapshot is under way. */
+    /** The factor by which the WAL may exceed its size limit while a follower is receiving a snapshot. */
     private static final int SNAPSHOT_FACTOR = 4;
 
     private static final long NONE = Long.MAX_VALUE;
@@ -40,12 +43,12 @@ final class LogRetention {
         this.sender = sender;
     }
 
-    /** The last entry that all others have of those that are there; as of the last tick. */
+    /** Returns the highest index that all active followers had acknowledged at the last tick. */
     long acknowledgedByOthers() {
         return acknowledgedByOthers;
     }
 
-    /** @param progress of the others; empty unless this member leads */
+    /** @param progress the followers' replication progress; empty unless this member is the leader */
     void dropOldEntries(long durableIndex, List<MemberProgress> progress) throws IOException {
         long needed = neededByFollowers(progress);
         acknowledgedByOthers = needed - 1;
@@ -70,8 +73,8 @@ final class LogRetention {
     }
 
     /**
-     * Drops the entries up to {@code purgeIndex} without waiting for more to be written, once the engine and the active followers
-     * have them. Only while no fsync runs.
+     * Drops the entries up to {@code purgeIndex} once the backend and the active followers have them, without waiting
+     * for the WAL to grow. Call only while no fsync is running.
      */
     void purge(long purgeIndex, long durableIndex, List<MemberProgress> progress) throws IOException {
         boolean wanted = purgeIndex >= log.firstIndex() && purgeIndex <= log.lastIndex();
@@ -92,7 +95,7 @@ final class LogRetention {
                 .orElse(NONE);
     }
 
-    /** Remembered from when a snapshot is made until nobody waits for one any more. */
+    /** Returns the lowest index of the outgoing snapshots, which is remembered until no follower awaits one. */
     private long snapshotIndex(List<MemberProgress> progress) {
         boolean awaited = progress.stream()
                 .anyMatch(member -> member.recentlyActive() && member.state() == MemberProgress.State.SNAPSHOT);

@@ -15,10 +15,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replaces a WAL whose end is lost, so that nothing on this disk tells its last term, vote or entry.
+ * Replaces a WAL whose tail is lost, so that the member no longer knows its last term, vote or entry.
  *
- * <p>Whoever got the member's vote has at least that term, and whoever sent it an entry that still matters has that entry. So
- * the member behaves as if it had voted in the highest term, and had acknowledged the longest log.
+ * <p>Any peer that received this member's vote has at least that term, and any peer that sent it an entry that still
+ * matters has that entry. So the member acts as if it had voted in the highest term and acknowledged the longest log.
  */
 record LostWal(
         WalEnvironment environment,
@@ -30,13 +30,13 @@ record LostWal(
 
     private static final Logger LOG = LoggerFactory.getLogger(LostWal.class);
 
-    /** The engine may be behind the lost entries, so its members alone do not show that another voter remains. */
+    /** Returns whether another voter has the data. The backend's member list alone may be too old to prove that. */
     boolean isRepairable() {
         return stateMachine.isReplaceable()
                 && stateMachine.membership().voters().size() > 1;
     }
 
-    /** Changes nothing unless every other member answers. */
+    /** Replaces the WAL with an empty one. Throws, changing nothing, unless every other member responds. */
     NodeLog replace(String finding) throws IOException {
         LogPosition applied = stateMachine.applied();
         RaftPosition bound;

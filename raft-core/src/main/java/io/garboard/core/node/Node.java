@@ -2,27 +2,26 @@ package io.garboard.core.node;
 
 import io.garboard.core.error.EtcdError;
 
-/** A running member of a Raft group. All methods but {@link #close} return at once and may be called from any thread. */
+/** A running member of a Raft group. All methods except {@link #close} are non-blocking and thread-safe. */
 public interface Node extends AutoCloseable {
 
     /**
-     * Puts a command into the log. It reaches the state machine in {@link StateMachine#apply} once it is committed.
+     * Proposes a command, which reaches {@link StateMachine#apply} once it is committed.
      *
-     * <p>On a member that does not lead, it goes to the leader; without a leader it waits for one. Fails with {@link
-     * EtcdError#TOO_MANY_REQUESTS}, on the caller's thread, if the queue is full or the state machine
-     * is too far behind; with {@link EtcdError#STOPPED} if the node stops first; with {@link
-     * EtcdError#TIMEOUT} or one of its kin, by etcd's rules, if it takes longer than a request may; with {@link
-     * EtcdError#LEADER_CHANGED} if it may have been lost with its leader.
+     * <p>A follower forwards the command to the leader, or waits for one. The proposal fails with
+     * {@link EtcdError#TOO_MANY_REQUESTS}, on the caller's thread, if the queue is full or the state machine is too far
+     * behind; with {@link EtcdError#STOPPED} if the node stops first; with {@link EtcdError#TIMEOUT} or a variant,
+     * chosen as in etcd, after the request timeout; and with {@link EtcdError#LEADER_CHANGED} if a leader change may
+     * have lost it.
      */
     void propose(Proposal proposal);
 
-    /** The barrier before a linearizable read. Same failures as {@link #propose}. */
+    /** Notifies the callback when a linearizable read may proceed. Can fail with the errors of {@link #propose}. */
     void readIndex(ReadIndexCallback callback);
 
     /**
-     * Puts a change of membership into the log, as an entry of type {@link io.garboard.core.raft.EntryType#CONFIG} of
-     * its own, with the same outcomes as {@link #propose}. The leader has one change under way at a time; the others
-     * wait for it.
+     * Proposes a membership change as its own {@link io.garboard.core.raft.EntryType#CONFIG} entry, with the same
+     * outcomes as {@link #propose}. The leader processes one change at a time, and queues the others.
      */
     void proposeMembership(Proposal change);
 
@@ -31,56 +30,56 @@ public interface Node extends AutoCloseable {
 
     NodeStatus status();
 
-    /** Whose lead this member follows now. */
+    /** Returns this member's current view of the term and leader. */
     Leadership leadership();
 
     /**
-     * How often this member has stood still for so long that the others may have gone on without it; negative while it may
-     * be standing still now. As long as this does not change, what was true of its leadership still is, but for what it
-     * learns within an election timeout.
+     * Returns how often this member may have been replaced as leader unnoticed, because its Raft loop paused or its
+     * leadership was in doubt; negative while that may be happening. While the count is unchanged, a confirmed
+     * leadership still holds, or the member learns otherwise within an election timeout.
      */
     long pauses();
 
     /**
-     * Which of etcd's errors a write gets that was proposed {@code waitedNanos} ago and whose deadline passes now: {@link
-     * EtcdError#TIMEOUT}, or {@link EtcdError#TIMEOUT_LEADER_LOST} or {@link EtcdError#TIMEOUT_CONNECTION_LOST} if that is
-     * the likely cause. It may be applied all the same.
+     * Returns the error for a write that was proposed {@code waitedNanos} ago and times out now:
+     * {@link EtcdError#TIMEOUT}, or {@link EtcdError#TIMEOUT_LEADER_LOST} or {@link EtcdError#TIMEOUT_CONNECTION_LOST}
+     * if that is the likely cause. The write may still be applied.
      */
     EtcdError timeoutCause(long waitedNanos);
 
-    /** What readers of the state machine see. */
+    /** Returns the index of the last entry whose effects are visible to readers. */
     long appliedIndex();
 
     /**
-     * Stops: transfers the leadership if it has it and there is a voter to take it (waits for at most an election
-     * timeout), takes no more proposals, applies what is committed, fails the rest with {@link EtcdError#STOPPED}, ends the
-     * loops, forces and closes the log. Waits for all of it. Idempotent.
+     * Stops the node, and blocks until done. A leader first transfers leadership to another voter, waiting at most one
+     * election timeout. The node then rejects new proposals, applies the committed entries, fails other requests with
+     * {@link EtcdError#STOPPED}, ends its loops, and fsyncs and closes the WAL. Idempotent.
      */
     @Override
     void close();
 
     /**
-     * Waits at the barrier of a linearizable read. One of the two is called, once, from the caller's thread or a loop;
-     * it must not block, do the read itself if that is long, or throw.
+     * Receives the outcome of a read index request. Exactly one method is called, once, on the caller's thread or one
+     * of the node's loops. It must not block, run a long read, or throw.
      */
     interface ReadIndexCallback {
 
-        /** Everything that was acknowledged before the call of {@link Node#readIndex} is applied: read now. */
+        /** Signals that every write acknowledged before the {@link Node#readIndex} call has been applied. */
         void readable();
 
         void fail(EtcdError error);
     }
 
-    /** Hears how a transfer of the leadership ended. One of the two is called, once, from any thread; it must not block. */
+    /** Receives a leadership transfer's outcome. One method is called, once, on any thread; it must not block. */
     interface TransferCallback {
 
-        /** The other member leads. */
+        /** Signals that the target member is now the leader. */
         void transferred();
 
         /**
-         * {@link EtcdError#NOT_LEADER}, {@link EtcdError#BAD_LEADER_TRANSFEREE} if the other is no voter, {@link
-         * EtcdError#TIMEOUT_LEADER_TRANSFER} if it does not lead after two election timeouts: it may yet, {@link
-         * EtcdError#TOO_MANY_REQUESTS} if too many wait, {@link EtcdError#STOPPED}.
+         * Reports {@link EtcdError#NOT_LEADER}, {@link EtcdError#BAD_LEADER_TRANSFEREE} if the target is not a voter,
+         * {@link EtcdError#TIMEOUT_LEADER_TRANSFER} after two election timeouts (the transfer may still succeed),
+         * {@link EtcdError#TOO_MANY_REQUESTS} if the queue is full, or {@link EtcdError#STOPPED}.
          */
         void fail(EtcdError error);
     }

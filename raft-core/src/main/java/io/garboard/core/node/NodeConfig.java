@@ -3,9 +3,9 @@ package io.garboard.core.node;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How a node behaves.
+ * The configuration of a Raft node.
  *
- * @param heartbeatMillis one tick ({@code --heartbeat-interval})
+ * @param heartbeatMillis the length of one tick ({@code --heartbeat-interval})
  * @param electionMillis {@code --election-timeout}
  * @param preVote {@code --pre-vote}
  * @param advancesFirstElection {@code --initial-election-tick-advance}
@@ -21,11 +21,11 @@ public record NodeConfig(
         Limits limits) {
 
     /**
-     * How much of the log is kept that the state has durably.
+     * Limits the WAL entries that are retained after the backend has made them durable.
      *
-     * @param snapshotCount how many such entries at most before some are dropped ({@code --snapshot-count})
-     * @param catchUpEntries how many of them are kept then ({@code --snapshot-catchup-entries})
-     * @param logBytesMax the log's size from which they are dropped sooner than these two say
+     * @param snapshotCount the number of such entries above which the WAL is truncated ({@code --snapshot-count})
+     * @param catchUpEntries the number that a truncation keeps ({@code --snapshot-catchup-entries})
+     * @param logBytesMax the WAL size above which it is truncated regardless of both counts
      */
     public record Retention(long snapshotCount, long catchUpEntries, long logBytesMax) {
 
@@ -40,13 +40,13 @@ public record NodeConfig(
     }
 
     /**
-     * The bounds of a node's queues. Where one is reached, further requests get {@code too many requests}.
+     * The bounds of a node's queues. When they are full, further requests get {@code too many requests}.
      *
-     * @param queued proposals that wait for the raft loop
+     * @param queued proposals that wait for the Raft loop
      * @param queuedReads reads that wait for a read index
-     * @param batch commands in one entry; a single larger command goes alone
-     * @param uncommittedBytes proposed on this member and not committed: from there on the raft loop takes no more
-     * @param unapplied entries that are committed and not applied (etcd's 5,000)
+     * @param batch commands in one entry; a larger command gets an entry of its own
+     * @param uncommittedBytes the size of uncommitted proposals at which the Raft loop stops proposing
+     * @param unapplied entries that are committed and not applied (5,000 in etcd)
      */
     public record Limits(Bound queued, int queuedReads, Bound batch, long uncommittedBytes, Bound unapplied) {
 
@@ -57,7 +57,7 @@ public record NodeConfig(
                 64L << 20,
                 new Bound(5000, 128L << 20));
 
-        /** So many, and so many bytes of them. */
+        /** A limit on both the number of items and their total size. */
         public record Bound(int count, long bytes) {}
 
         public Limits withQueued(int count, long bytes) {
@@ -80,7 +80,7 @@ public record NodeConfig(
         }
     }
 
-    /** etcd's defaults. */
+    /** Returns a configuration with etcd's defaults. */
     public static NodeConfig of(long clusterId, long memberId) {
         return new NodeConfig(clusterId, memberId, 100, 1000, true, true, Retention.DEFAULT, Limits.DEFAULT);
     }
@@ -129,12 +129,12 @@ public record NodeConfig(
         return TimeUnit.MILLISECONDS.toNanos(heartbeatMillis);
     }
 
-    /** Whether the raft loop stood still, if it did not tick for so long: etcd's measure of a server that is stuck. */
+    /** Returns whether this gap between ticks counts as a pause, by etcd's threshold for a stuck server. */
     boolean isPause(long nanos) {
         return nanos > 3 * tickNanos();
     }
 
-    /** How long a request may wait for its outcome: etcd's 5 s and twice the election timeout. */
+    /** Returns the request timeout in ticks: 5 s plus two election timeouts, as in etcd. */
     int requestTicks() {
         return (int) ((5000 + 2 * electionMillis) / heartbeatMillis);
     }

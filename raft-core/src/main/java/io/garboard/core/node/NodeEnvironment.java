@@ -7,13 +7,13 @@ import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
 /**
- * What a node needs of the world.
+ * A node's external dependencies.
  *
- * @param threads what its loops run on, and the preparation of the log's files
- * @param clock nanoseconds since any moment, never going back
- * @param random draws election timeouts
- * @param forceDurations how long each force of the log took ({@code etcd_disk_wal_fsync_duration_seconds})
- * @param peers asked at startup, if the end of the WAL is lost
+ * @param threads runs the node's loops and prepares WAL files
+ * @param clock monotonic nanoseconds
+ * @param random randomizes election timeouts
+ * @param forceDurations observes each WAL fsync ({@code etcd_disk_wal_fsync_duration_seconds})
+ * @param peers queried at startup if the WAL's tail is lost
  */
 public record NodeEnvironment(
         MemberThreads threads,

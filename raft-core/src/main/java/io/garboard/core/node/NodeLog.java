@@ -20,9 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A member's log as it is opened, or made the first time, so that it goes with the state.
+ * Opens, creates or repairs a member's WAL so that it is consistent with the state machine.
  *
- * @param wasDamaged whether it had to be repaired
+ * @param wasDamaged whether the WAL was corrupt and had to be repaired
  */
 public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
 
@@ -67,7 +67,7 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
                 skipToBackend(log, stateMachine);
             }
             if (hasOthers(stateMachine) && applied.index() < log.firstIndex() - 1) {
-                // A quarantine has made its copy already.
+                // If a rebuild has just quarantined the corrupt backend, the WAL was copied with it.
                 if (!stateMachine.isRebuilding() || applied.index() > 0) {
                     stateMachine.keepWal();
                 }
@@ -84,15 +84,18 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
         return opened;
     }
 
-    /** Whether another voter can give what is missing here. A state that has lost everything knows of none. */
+    /**
+     * Returns whether another voter can supply missing data. The member list alone is not enough, since a backend that
+     * has lost everything lists no voters.
+     */
     private static boolean hasOthers(StateMachine stateMachine) {
         return stateMachine.isReplaceable()
                 || stateMachine.membership().voters().size() > 1;
     }
 
     /**
-     * A damaged log is mended without loss if its end can be read from the applied entry on, and otherwise with the help of
-     * the other members.
+     * Opens the WAL, and repairs it if it is corrupt. The repair is lossless if all entries after the applied one are
+     * readable; otherwise it relies on the other members.
      */
     private static NodeLog openOrRepair(
             WalEnvironment environment,
@@ -103,7 +106,7 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
             PeerPositions peers)
             throws IOException {
         LogPosition applied = stateMachine.applied();
-        // An engine applies nothing beyond a snapshot until the log has been reset.
+        // A crash during a snapshot install can leave the WAL behind. The backend is then exactly at the snapshot.
         boolean mayBeBehind = applied.equals(stateMachine.snapshotAheadOfLog());
         LostWal lost = new LostWal(environment, directory, identity, options, stateMachine, peers);
         try {
@@ -140,7 +143,7 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
         }
     }
 
-    /** Ends what a crash interrupted: the state was put in the place of another, the log does not begin after it yet. */
+    /** Resets the WAL to start after an installed snapshot, if a crash interrupted the install before that step. */
     static void catchUp(WriteAheadLog log, LogPosition snapshot) throws IOException {
         boolean known = snapshot.index() < log.firstIndex()
                 || (snapshot.index() <= log.lastIndex() && log.term(snapshot.index()) == snapshot.term());
@@ -157,7 +160,10 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
         }
     }
 
-    /** A copy of a running member's directory can have a later backend than WAL. Without another voter, nothing has more. */
+    /**
+     * Resets a WAL that ends before the backend's applied index, as can happen in a copy of a running member's
+     * directory. Without another voter, the backend is the most complete state there is.
+     */
     private static void skipToBackend(WriteAheadLog log, StateMachine stateMachine) throws IOException {
         LogPosition applied = stateMachine.applied();
         if (applied.index() <= log.lastIndex() || stateMachine.isRebuilding() || !stateMachine.prepareToOutrunWal()) {
@@ -170,7 +176,10 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
         log.reset(applied, new HardState(Math.max(log.hardState().term(), applied.term()) + 1, 0, applied.index()));
     }
 
-    /** The state has lost what was durable, and the log does not go back so far: another member has both. */
+    /**
+     * Resets the WAL to the applied position, when the backend has lost durable writes that the WAL no longer has
+     * either. The missing data is then fetched from another member.
+     */
     private static void beginAfter(WriteAheadLog log, LogPosition applied) throws IOException {
         LOG.error(
                 "the backend has lost durable writes, check the disk: its applied index is {},"
@@ -183,7 +192,7 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
         log.reset(applied, new HardState(state.term(), state.votedFor(), applied.index(), missing));
     }
 
-    /** Whether the log ends before the applied entry, or has an entry in its place that was overwritten later. */
+    /** Returns whether the WAL ends before the applied entry, or has a different term at that index. */
     private static boolean isBehind(WriteAheadLog log, LogPosition applied) {
         return applied.index() > log.lastIndex()
                 || (applied.index() >= log.firstIndex() - 1 && log.term(applied.index()) != applied.term());
@@ -205,17 +214,17 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
     }
 
     /**
-     * Where the log of a state that comes from elsewhere begins. No entry has what is in that state, so whoever has none must
-     * not be sent the log from its first entry on, but a snapshot. A member that is founded without a state has another term
-     * there, and is not taken for one that has it.
+     * The log position of restored or imported data. No entry contains that data, so the log starts after index 1,
+     * which makes the leader send an empty member a snapshot. A member bootstrapped without data has term 1 at that
+     * index, so it cannot be mistaken for a restored one.
      */
     public static final LogPosition RESTORED = new LogPosition(1, 2);
 
     /**
-     * Makes the log of a member of a new cluster whose state comes from elsewhere, before it starts for the first time. The
-     * state is at {@link #RESTORED}.
+     * Creates the WAL for an initial member of a new cluster with restored or imported data, before its first start.
+     * The data must be at position {@link #RESTORED}.
      *
-     * @param commands encoded; they complete the state
+     * @param commands encoded commands to apply on top of the data
      * @param founding the payloads of the configuration entries that the cluster begins with
      */
     public static void create(
@@ -227,7 +236,7 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
             List<byte[]> founding)
             throws IOException {
         try (WriteAheadLog log = WriteAheadLog.create(environment, directory, identity, RESTORED, options)) {
-            // First, so that whoever knows the members and can be elected has them all.
+            // Commands precede the configuration entries, so that any member that can be elected has all of them.
             for (byte[] command : commands) {
                 byte[] data = ProposalGroup.encodeCommand(command);
                 log.append(
@@ -237,14 +246,14 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
         }
     }
 
-    /** The same for a state that is complete. */
+    /** Creates the WAL for an initial member whose restored or imported data needs no further commands. */
     public static void create(
             WalEnvironment environment, Path directory, WalIdentity identity, WalOptions options, List<byte[]> founding)
             throws IOException {
         create(environment, directory, identity, options, List.of(), founding);
     }
 
-    /** Makes the log of a member that is going to join. It has a term, since a blank one would found a cluster. */
+    /** Creates a joining member's WAL. It gets term 1, since a blank WAL would bootstrap a new cluster. */
     public static void createEmpty(WalEnvironment environment, Path directory, WalIdentity identity, WalOptions options)
             throws IOException {
         try (WriteAheadLog log = WriteAheadLog.create(environment, directory, identity, LogPosition.START, options)) {
@@ -252,7 +261,7 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
         }
     }
 
-    /** Makes the first election of a log that was just created end above this term. */
+    /** Raises the term of a newly created WAL, so that the first leader is elected in a term above {@code term}. */
     public static void raiseTerm(
             WalEnvironment environment, Path directory, WalIdentity identity, WalOptions options, long term)
             throws IOException {
@@ -262,12 +271,12 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
         }
     }
 
-    /** The term of the founding entries. Every elected leader has a higher one. */
+    /** Returns the term of the bootstrap entries. Every elected leader has a higher term. */
     static long foundingTerm(WriteAheadLog log) {
         return log.firstIndex() <= 2 && log.lastIndex() >= 1 ? log.term(1) : 1;
     }
 
-    /** The members that found a cluster agree on its first entries beforehand: they are committed in term 1, as etcd's. */
+    /** Appends the configuration entries that all initial members share, as committed in term 1, like etcd. */
     private static void found(WriteAheadLog log, List<byte[]> founding) throws IOException {
         found(log, founding, 1);
     }
@@ -285,16 +294,16 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
     }
 
     /**
-     * Makes a cluster of one out of a member whose majority is lost for good ({@code --force-new-cluster}): puts a
-     * change of membership behind its log as if a majority had agreed. What is in the log may have been committed without
-     * this member having heard of it, so all of it is kept. Before {@link RaftNode#start}; doing it again does no harm.
+     * Turns a member that has permanently lost its quorum into a single-member cluster ({@code --force-new-cluster}),
+     * by appending a membership change as committed. All existing entries are kept, since they may have been committed
+     * without this member's knowledge. Call before {@link RaftNode#start}; repeating the call is harmless.
      *
-     * <p>What the others had and this member had not is lost. None of the others may be started with its old data again.
+     * <p>Entries that only the other members had are lost. Those members must never start with their old data again.
      *
-     * @param state as it was opened
-     * @param change makes this member the only one when it is applied, whatever the members were before
-     * @throws io.garboard.core.wal.WalCorruptException if the log is damaged
-     * @throws IOException if it cannot be opened or written, is another member's, or ends before the state
+     * @param state the state machine, before any entry is replayed
+     * @param change a membership change that leaves only this member, whatever the membership was before
+     * @throws io.garboard.core.wal.WalCorruptException if the WAL is corrupt
+     * @throws IOException if the WAL cannot be opened or written, is another member's, or ends before the applied index
      */
     public static void forceNewCluster(
             WalEnvironment environment,
@@ -325,14 +334,14 @@ public record NodeLog(WriteAheadLog log, boolean wasDamaged) {
                                 + " rest: use --force-new-cluster on another member, or restore a backup");
             }
             long index = log.lastIndex() + 1;
-            // A term of its own: no other member has another entry of this index and term.
+            // Use a new term, so that the entry is not mistaken for another member's entry at the same index.
             long term = Math.max(known.term(), log.term(log.lastIndex())) + 1;
             Entry entry = new Entry(index, term, EntryType.CONFIG, ProposalGroup.encodeChange(change));
             log.append(List.of(entry), new HardState(term, 0, index), true);
         }
     }
 
-    /** Repairs the log only if that loses no entry. */
+    /** Opens the WAL without help from other members, repairing it only if that loses no entry. */
     private static WriteAheadLog openAlone(
             WalEnvironment environment, Path directory, WalIdentity identity, WalOptions options, LogPosition applied)
             throws IOException {

@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Snapshots on their way to others, and the one that is taking the place of this member's state. {@link #sent} is for any
- * thread, the rest is confined to the raft loop.
+ * Tracks the snapshots being sent to other members, and the snapshot being installed on this one. {@link #sent} is
+ * thread-safe; everything else is confined to the Raft loop.
  */
 final class NodeSnapshots {
 
@@ -29,9 +29,9 @@ final class NodeSnapshots {
     private final WalWriter wal;
     private final SnapshotSender sender;
 
-    /** The members that one is being sent to; there is no second until the outcome is told. */
+    /** The members that a snapshot is being sent to. They get no second one until the outcome is reported. */
     private final Set<Long> receivers = new HashSet<>();
-    /** The outcomes that have been told; one a member. */
+    /** Whether each finished transfer delivered its snapshot, by member id, until the Raft loop processes it. */
     private final Map<Long, Boolean> outcomes = new ConcurrentHashMap<>();
 
     private @Nullable SnapshotInstall installing;
@@ -56,7 +56,7 @@ final class NodeSnapshots {
         return installing != null;
     }
 
-    /** Takes in how snapshots were sent, and that one was installed. */
+    /** Reports finished snapshot transfers and a finished install to the Raft core. */
     void takeOutcomes() throws IOException {
         if (!outcomes.isEmpty()) {
             for (Long memberId : List.copyOf(outcomes.keySet())) {
@@ -72,7 +72,7 @@ final class NodeSnapshots {
         }
     }
 
-    /** The state is the snapshot's: the log begins after it from now on. */
+    /** Resets the WAL to start after the snapshot that the state machine has installed. */
     private void begin(SnapshotInstall snapshot) throws IOException {
         HardState known = core.hardState();
         log.reset(
@@ -84,17 +84,17 @@ final class NodeSnapshots {
         LOG.info("WAL reset after snapshot: index={} term={}", snapshot.index(), snapshot.term());
     }
 
-    /** Has snapshots sent to members that need one. */
+    /** Starts sending a snapshot to each of the members that is not already receiving one. */
     void send(List<Long> memberIds) {
         for (Long memberId : memberIds) {
             if (receivers.add(memberId)) {
-                // With an older member list, the receiver might look for the leader at an address that it has left.
+                // Include the latest membership change, or the receiver might contact the leader at an old address.
                 sender.send(memberId, core.term(), Math.max(log.firstIndex() - 1, state.membershipIndex));
             }
         }
     }
 
-    /** Has the apply loop install a snapshot, once it has applied all that it was given; until then it gets no more. */
+    /** Asks the apply loop to install a snapshot after its queued entries. It gets no more entries until then. */
     void install(SnapshotInstall snapshot) {
         installing = snapshot;
         state.toInstall = snapshot;

@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the loops tell each other and all other threads. Each field has one writer, named in its comment; any thread may
- * read.
+ * The state that the Raft and apply loops share with each other and with other threads. Each field has one writer,
+ * named in its section's comment; any thread may read.
  *
  * <p>Invariant: {@code appliedIndex <= commitIndex} as seen by a reader that reads the applied index first.
  */
@@ -28,94 +28,94 @@ final class NodeState {
 
     static final long NEVER = Long.MAX_VALUE;
 
-    // ---- written by the raft loop, most of it through Publisher ----
+    // Fields written by the Raft loop, mostly through Publisher.
 
-    /** When the leader was first heard of, by the node's clock; written before {@link #leadership}. */
+    /** When this member learned of the current leader, by the node's clock. Written before {@link #leadership}. */
     volatile long leaderElectedNanos;
 
     volatile Leadership leadership = Leadership.NONE;
     volatile RoleKind role = RoleKind.FOLLOWER;
-    /** What consensus goes by. */
+    /** The membership that the Raft core currently uses. */
     volatile Membership membership = Membership.EMPTY;
 
     volatile long commitIndex;
     volatile long firstIndex;
     volatile long lastIndex;
     volatile RaftPosition position = RaftPosition.START;
-    /** Of the last entry that is both committed and fsynced. */
+    /** The term of the last entry that is both committed and fsynced. */
     volatile long durableTerm;
 
     volatile long leaderChanges;
     /** The payload bytes given to the apply loop since start. */
     volatile long committedBytes;
-    /** From which applied index on reads need not ask the raft loop; {@link #NEVER} if they must. */
+    /** The applied index from which linearizable reads may skip the read index round; otherwise {@link #NEVER}. */
     volatile long localReadIndex = NEVER;
-    /** It gives out nothing until the apply loop has made room. */
+    /** Whether the Raft loop is holding back committed entries until the apply loop has room. */
     volatile boolean waitsForRoom;
 
-    /** Proposals wait for earlier ones to be applied. */
+    /** Whether queued proposals are held back until earlier ones are applied. */
     volatile boolean backlogged;
 
-    /** The disk has lost entries that the other members have. */
+    /** Whether this member has lost acknowledged WAL entries, and has not recovered them yet. */
     volatile boolean lacksEntries;
 
     volatile List<MemberProgress> progress = List.of();
-    /** The snapshot to be installed next; it stays after that. */
+    /** The snapshot for the apply loop to install. Not cleared afterwards: compare it with {@link #installed}. */
     volatile @Nullable SnapshotInstall toInstall;
-    /** When it ticked last, by the node's clock; written after {@link #pauses}. */
+    /** When the Raft loop last ticked, by the node's clock. Written after {@link #pauses}. */
     volatile long tickedNanos;
-    /** How often it had not ticked for a while by then, or had tried to hand over the leadership. */
+    /** How often the Raft loop has paused, or this member's leadership was in doubt, as during a transfer. */
     volatile long pauses;
 
     volatile boolean leadershipInDoubt;
 
-    /** Nothing is applied any more although entries wait for it, see {@link ApplyProgress}. */
+    /** Whether committed entries are waiting and none is being applied; see {@link ApplyProgress}. */
     volatile boolean applyStalled;
 
-    /** As much waits for the WAL as may. */
+    /** Whether the entries queued for the next WAL write have reached their size limit. */
     volatile boolean walFull;
 
     volatile boolean walStalled;
 
-    /** A stall may keep it from applying what the others commit. */
+    /** Whether a WAL or apply stall may be keeping this member from applying entries that the others commit. */
     volatile boolean fallsBehind;
 
-    /** A moving average of the fsyncs that ran off the raft loop, or the age of the current one if that is more. */
+    /** The moving average duration of background WAL fsyncs, or the age of the running one if that is greater. */
     volatile long fsyncNanos;
 
     final FsyncTimer fsyncs = new FsyncTimer();
 
-    /** See {@link Availability}. */
+    /** The reason why clients should use another member, or empty; see {@link Availability}. */
     volatile String unavailability = "";
 
     final Map<LeadershipMove, Long> moves = new ConcurrentHashMap<>();
 
     volatile boolean raftLoopEnded;
 
-    // ---- written by the apply loop ----
+    // Fields written by the apply loop.
 
     volatile long appliedIndex;
     volatile long durableIndex;
     volatile long appliedBytes;
-    /** Proposals of this member that reached the state machine. */
+    /** The number of this member's proposals that the apply loop has applied, or failed during a stall. */
     volatile long completedProposals;
-    /** As of an index not above {@link #appliedIndex}; written before it. */
+    /** The latest applied membership, or null if unchanged since startup. Written before {@link #appliedIndex}. */
     volatile @Nullable Membership appliedMembership;
-    /** The last membership change that this process has applied; 0 before the first. */
+    /** The index of the last membership change that this process has applied; 0 before the first. */
     volatile long membershipIndex;
     /** The snapshot that was installed last. */
     volatile @Nullable SnapshotInstall installed;
 
-    /** Nothing can be applied, and waiting alone does not help. */
+    /** Whether entries cannot be applied because the backend refuses writes, as opposed to being slow. */
     volatile boolean applyRefused;
 
     volatile boolean applyLoopEnded;
 
-    // ---- written by the receiver of snapshots ----
+    // Fields written outside the loops, by the snapshot receiver and the WAL purge.
 
-    /** A snapshot is coming in or being built. */
+    /** Whether a snapshot is being received, built or installed. */
     volatile boolean takesSnapshot;
-    /** The WAL is to drop the entries up to this one as soon as it can. */
+    /** The index up to which the WAL should drop its entries as soon as it can. */
     volatile long purgeIndex;
 
     NodeState(long appliedIndex, long firstIndex, long lastIndex) {
@@ -128,23 +128,23 @@ final class NodeState {
         return committedBytes - appliedBytes;
     }
 
-    @SuppressWarnings("NonAtomicVolatileUpdate") // one writer
+    @SuppressWarnings("NonAtomicVolatileUpdate") // Only the Raft loop writes this field.
     void addCommitted(long bytes) {
         committedBytes = committedBytes + bytes;
     }
 
-    @SuppressWarnings("NonAtomicVolatileUpdate") // one writer
+    @SuppressWarnings("NonAtomicVolatileUpdate") // Only the apply loop writes these fields.
     void addApplied(long bytes, long proposals) {
         appliedBytes = appliedBytes + bytes;
         completedProposals = completedProposals + proposals;
     }
 
     /**
-     * Tells all other threads how the core and the log stand.
+     * Publishes the state of the Raft core to other threads. Confined to the Raft loop.
      *
-     * <p>Confined to the raft loop. Invariant: before a message leaves, and before entries go to the apply loop, this
-     * member no longer answers by what it was before. So {@link #publish} comes first, and within it what allows reads
-     * without asking other members is taken back before a new leadership is told, and given after it.
+     * <p>Call {@link #publish} before sending a message or passing entries to the apply loop, so that the member no
+     * longer serves requests in an outdated role. Reads without a read index round are disabled before a new leadership
+     * is published, and enabled only after it.
      */
     static final class Publisher {
 
@@ -155,7 +155,7 @@ final class NodeState {
         private final Runnable leadershipChanged;
         private long lastLeaderId;
 
-        /** @param leadershipChanged called when another leadership has been told */
+        /** @param leadershipChanged called after a new term, leader or role has been published */
         Publisher(NodeConfig config, NodeState state, RaftCore core, LongSupplier clock, Runnable leadershipChanged) {
             this.config = config;
             this.state = state;
@@ -165,12 +165,12 @@ final class NodeState {
             state.tickedNanos = clock.getAsLong();
             state.leaderElectedNanos = state.tickedNanos;
             state.membership = core.membership();
-            // Other members ask before the loop has run once.
+            // Other members may query these values before the Raft loop's first step.
             state.lacksEntries = core.lacksEntries();
             state.position = core.position();
         }
 
-        /** Tells what has changed. */
+        /** Copies the changed state of the Raft core to the shared fields. */
         void publish() {
             RaftPosition position = core.position();
             if (!position.equals(state.position)) {
@@ -207,8 +207,12 @@ final class NodeState {
             }
         }
 
-        /** Before the successor hears of it; its end is told when it counts already. */
-        @SuppressWarnings("NonAtomicVolatileUpdate") // one writer
+        /**
+         * Publishes whether another member may take over without an election timeout, as during a transfer. The flag is
+         * set before the successor is notified, and is cleared only after {@link NodeState#pauses} has been
+         * incremented.
+         */
+        @SuppressWarnings("NonAtomicVolatileUpdate") // Only the Raft loop writes the counter.
         private void publishDoubt(boolean underWay) {
             if (!underWay) {
                 state.pauses++;
@@ -230,9 +234,9 @@ final class NodeState {
             }
         }
 
-        @SuppressWarnings("NonAtomicVolatileUpdate") // one writer
+        @SuppressWarnings("NonAtomicVolatileUpdate") // Only the Raft loop writes the counter.
         private void publishLeadership(Leadership before) {
-            // A leader of a later term first has to find out what its state must hold before it may answer by itself.
+            // A leader must commit an entry of its new term before it serves reads without a read index round.
             state.localReadIndex = NEVER;
             long leaderId = core.leaderId();
             if (leaderId != 0 && leaderId != lastLeaderId) {
@@ -248,8 +252,8 @@ final class NodeState {
             leadershipChanged.run();
         }
 
-        /** Before a tick: a pause is counted before the tick is told, so that a reader sees both or neither. */
-        @SuppressWarnings("NonAtomicVolatileUpdate") // one writer
+        /** Records a tick. Counts any pause first, so that a reader that sees the new time also sees the pause. */
+        @SuppressWarnings("NonAtomicVolatileUpdate") // Only the Raft loop writes the counter.
         void ticking(long nowNanos) {
             if (config.isPause(nowNanos - state.tickedNanos)) {
                 state.pauses++;

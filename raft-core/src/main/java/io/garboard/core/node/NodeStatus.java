@@ -5,20 +5,20 @@ import io.garboard.core.raft.RoleKind;
 import java.util.List;
 
 /**
- * A snapshot of what a node is doing. The fields are read one after the other while the loops go on.
+ * A node's status. The fields are read one by one while the loops run, so they are not an atomic snapshot.
  *
  * @param leaderId 0 if no leader is known
- * @param appliedIndex what readers of the state machine see
- * @param firstIndex the first entry that is still in the log; {@code lastIndex + 1} if none is
+ * @param appliedIndex the last entry whose effects are visible to readers
+ * @param firstIndex the first entry that is still in the WAL; {@code lastIndex + 1} if there is none
  * @param lastIndex the last entry on this member's disk
- * @param pendingProposals proposed, with no outcome yet
- * @param failedProposals how many got an error since start
- * @param leaderChanges how often a leader other than the one before was seen since start
- * @param walBytesWritten since start
- * @param applyStalled nothing is applied although entries wait: the storage engine takes nothing
- * @param lacksEntries the disk has lost entries, and they are not here again
- * @param logRepaired the log was damaged at this start
- * @param progress how the other members stood at the last heartbeat, ascending by id; empty unless this member leads
+ * @param pendingProposals the number of proposals without an outcome yet
+ * @param failedProposals the number of proposals that have failed since startup
+ * @param leaderChanges the number of leader changes seen since startup
+ * @param walBytesWritten counted since startup
+ * @param applyStalled whether committed entries are waiting and none is being applied
+ * @param lacksEntries whether the disk has lost entries that are not recovered yet
+ * @param logRepaired whether the WAL was corrupt at this startup
+ * @param progress the followers' progress at the last tick, ascending by id; empty unless this member is the leader
  */
 public record NodeStatus(
         long memberId,

@@ -3,7 +3,7 @@ package io.garboard.core.node;
 import io.garboard.core.raft.RaftPosition;
 import java.io.IOException;
 
-/** Bounds the votes and acknowledgements that a member has lost with the end of its WAL. */
+/** Asks peers for an upper bound on the votes and acknowledgements that a member lost with its WAL's tail. */
 @FunctionalInterface
 public interface PeerPositions {
 
@@ -11,10 +11,6 @@ public interface PeerPositions {
         throw new IOException("there is no other member to ask");
     };
 
-    /**
-     * The highest term and log end of all other members. Blocks.
-     *
-     * @throws IOException if any of them does not answer
-     */
+    /** Returns the highest term and last log position of all peers. Blocks, and throws if any does not respond. */
     RaftPosition highest() throws IOException;
 }

@@ -5,42 +5,41 @@ import io.garboard.core.error.EtcdError;
 import java.io.IOException;
 
 /**
- * A command on its way into the log, with its caller.
+ * A command to be appended to the Raft log, together with its waiting caller.
  *
- * <p>Exactly one outcome: either the state machine meets this very object in {@link CommittedEntry#attachment()} and
+ * <p>It has exactly one outcome: either the state machine finds this object in {@link CommittedEntry#attachment()} and
  * completes it, or {@link #fail} is called, once.
  */
 public interface Proposal {
 
     /**
-     * Its turn has come to go into the log, or on to the leader. Called on the raft loop, once.
+     * Called once, on the Raft loop, just before the proposal is first appended or forwarded to the leader.
      *
-     * @return false if nobody waits for it any more: then it is dropped, and fails with {@link EtcdError#REQUEST_CANCELED}
+     * @return false if the caller no longer waits; the proposal then fails with {@link EtcdError#REQUEST_CANCELED}
      */
     boolean begin();
 
-    /** Whether its caller still waits. Asked before it is proposed again. */
+    /** Returns whether the caller still waits. Checked before the proposal is retried. */
     default boolean isAwaited() {
         return true;
     }
 
-    /** Whether it passes the others that are queued. */
+    /** Returns whether this is a vital write, such as a Lease renewal, which overtakes other queued proposals. */
     default boolean isUrgent() {
         return false;
     }
 
-    /** The length of what {@link #encode} writes. Called more than once, so remember it. */
+    /** Returns the number of bytes that {@link #encode} writes. Called repeatedly, so cache the result. */
     int encodedSize();
 
-    /** Writes the command, exactly {@link #encodedSize} bytes, into the entry. Called on the raft loop,
-     * more than once if the leader did not take it. */
+    /** Writes the command, exactly {@link #encodedSize} bytes. Called on the Raft loop, and again on each retry. */
     void encode(CodedOutputStream output) throws IOException;
 
     /**
-     * It was not applied on this member's behalf. With {@link EtcdError#TOO_MANY_REQUESTS}, {@link EtcdError#NO_LEADER}
-     * and {@link EtcdError#REQUEST_CANCELED} it never will be; with {@link EtcdError#STOPPED}, {@link
-     * EtcdError#TIMEOUT} and {@link EtcdError#LEADER_CHANGED} it may have been, or may yet be. Called from the caller's
-     * thread or a loop; must not block or throw.
+     * Fails the proposal. After {@link EtcdError#TOO_MANY_REQUESTS}, {@link EtcdError#NO_LEADER} or
+     * {@link EtcdError#REQUEST_CANCELED}, the command is never applied. After {@link EtcdError#STOPPED},
+     * {@link EtcdError#TIMEOUT} or {@link EtcdError#LEADER_CHANGED}, it may have been applied or may still be. Called
+     * on the caller's thread or one of the node's loops; must not block or throw.
      */
     void fail(EtcdError error);
 }

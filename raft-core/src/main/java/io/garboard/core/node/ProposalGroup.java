@@ -16,21 +16,21 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Proposals of one member that go into the log as one entry, and share their fate. The entry's data, big-endian:
+ * Proposals of one member that form one log entry, and are committed or lost together. The entry's data, big-endian
+ * (offset, length, field):
  *
  * <pre>
  *  0  1  format, 1
- *  1  8  member id of the origin
+ *  1  8  member id of the proposer
  *  9  8  its incarnation
  * 17  8  sequence number of the group
- * 25     the commands, each one's length as a varint before it; in a CONFIG entry the change alone
+ * 25     the commands, each prefixed with its length as a varint; in a CONFIG entry only the change
  * </pre>
+ * The entry with which a leader starts its term has no data, and so no commands.
  *
- * An entry without data has no commands: the one a leader opens its term with.
- *
- * @param term in which it was proposed: it goes into an entry of that term or nowhere
- * @param tick when the first attempt was made
- * @param bytes of the commands, their lengths included
+ * @param term the term of the proposal; the group is appended in that term or not at all
+ * @param tick the tick of the first attempt
+ * @param bytes the size of the commands, including their length prefixes
  */
 record ProposalGroup(EntryType type, Origin origin, long term, long tick, int bytes, List<Proposal> proposals) {
 
@@ -39,30 +39,29 @@ record ProposalGroup(EntryType type, Origin origin, long term, long tick, int by
     private static final byte FORMAT = 1;
 
     /**
-     * Who proposed what is in an entry.
+     * Identifies a group and the process that proposed it.
      *
-     * @param memberId 0 for the entries that found a cluster: nobody waits for them
-     * @param incarnation drawn at random at each start of the member, so that it takes no group of an earlier life for
-     *     its own
-     * @param sequence numbers the groups of one incarnation, ascending from a start that is drawn at random as well
+     * @param memberId 0 for entries that no caller waits for, such as bootstrap entries
+     * @param incarnation random at each startup, so that a member does not match groups from before its restart
+     * @param sequence numbers the groups of one incarnation, ascending from a random start
      */
     record Origin(long memberId, long incarnation, long sequence) {
 
         static final Origin NOBODY = new Origin(0, 0, 0);
     }
 
-    /** 0 if the data has no header. */
+    /** Returns the proposing process's random id from an entry's data, or 0 if the data has no header. */
     static long incarnationIn(byte[] data) {
         return data.length < HEADER_BYTES ? 0 : ByteBuffer.wrap(data).getLong(1 + Long.BYTES);
     }
 
-    /** How many bytes one command takes, its length included. */
+    /** Returns the encoded size of a command, including its length prefix. */
     static int sizeOf(Proposal command) {
         int size = command.encodedSize();
         return CodedOutputStream.computeUInt32SizeNoTag(size) + size;
     }
 
-    /** The data of an entry with these proposals. */
+    /** Encodes this group as the data of a log entry. */
     byte[] encode() {
         byte[] data = begin(origin, bytes);
         CodedOutputStream output = CodedOutputStream.newInstance(data, HEADER_BYTES, bytes);
@@ -80,14 +79,14 @@ record ProposalGroup(EntryType type, Origin origin, long term, long tick, int by
         return data;
     }
 
-    /** The data of a CONFIG entry that nobody waits for. */
+    /** Encodes a membership change as the data of a CONFIG entry that no caller waits for. */
     static byte[] encodeChange(byte[] change) {
         byte[] data = begin(Origin.NOBODY, change.length);
         System.arraycopy(change, 0, data, HEADER_BYTES, change.length);
         return data;
     }
 
-    /** The data of an entry with one command that nobody waits for. */
+    /** Encodes one command as the data of an entry that no caller waits for. */
     static byte[] encodeCommand(byte[] command) {
         int bytes = CodedOutputStream.computeByteArraySizeNoTag(command);
         byte[] data = begin(Origin.NOBODY, bytes);
@@ -109,7 +108,7 @@ record ProposalGroup(EntryType type, Origin origin, long term, long tick, int by
         return data;
     }
 
-    /** Who proposed what is in an entry with this data; nobody if there is none. */
+    /** Returns the proposer recorded in an entry's data, or {@link Origin#NOBODY} if the data is empty. */
     static Origin originOf(byte[] data) {
         if (data.length == 0) {
             return Origin.NOBODY;
@@ -119,13 +118,13 @@ record ProposalGroup(EntryType type, Origin origin, long term, long tick, int by
         return new Origin(header.getLong(1), header.getLong(9), header.getLong(17));
     }
 
-    /** See {@link CommittedEntry#change}. */
+    /** Extracts the membership change from the data of a CONFIG entry. */
     static byte[] changeIn(byte[] data) {
         checkFormat(data);
         return Arrays.copyOfRange(data, HEADER_BYTES, data.length);
     }
 
-    /** See {@link CommittedEntry#forEachCommand}. */
+    /** Visits the commands in the data of a NORMAL entry, in order. */
     static void forEachCommand(byte[] data, CommittedEntry.CommandVisitor visitor) {
         if (data.length == 0) {
             return;
@@ -153,21 +152,19 @@ record ProposalGroup(EntryType type, Origin origin, long term, long tick, int by
     }
 
     /**
-     * This member's groups that are in the log or on their way to the leader, with no outcome yet. Confined to the raft
-     * loop.
+     * Tracks this member's appended or forwarded groups until they have an outcome. Confined to the Raft loop.
      *
-     * <p>Sequence numbers and terms ascend. A group goes into an entry of the term it was proposed in or nowhere, and
-     * the groups of a member that are of one type go into the log in their order. So a committed group, or a committed
-     * entry of a later term, ends those that should have come before it.
+     * <p>Sequence numbers and terms ascend. A group is appended only in the term in which it was proposed, and one
+     * member's groups of one type are appended in order. So once a later group of that type, or an entry of a later
+     * term, is committed, an earlier uncommitted group never will be.
      */
     static final class Inflight {
 
-        /** Ends the proposals of a group with an error. */
         interface Failure {
             void fail(ProposalGroup group, EtcdError error);
         }
 
-        /** A group that a leader has certainly not taken. */
+        /** A group that will certainly not be committed, and so is safe to retry. */
         private record Dropped(ProposalGroup group, long tick) {}
 
         private final Failure failure;
@@ -180,12 +177,12 @@ record ProposalGroup(EntryType type, Origin origin, long term, long tick, int by
             this.failure = failure;
         }
 
-        /** Of those that may have been taken. */
+        /** Returns the total size of the groups that may still be committed, excluding those waiting for a retry. */
         long bytes() {
             return bytes;
         }
 
-        /** How many groups of commands were proposed at {@code tick} or later, as far as {@code max}. */
+        /** Counts the command groups proposed at {@code tick} or later, up to {@code max}. */
         int countSince(long tick, int max) {
             int count = 0;
             for (Iterator<ProposalGroup> i = groups.descendingIterator(); count < max && i.hasNext(); ) {
@@ -203,11 +200,9 @@ record ProposalGroup(EntryType type, Origin origin, long term, long tick, int by
             bytes += group.bytes();
         }
 
-        // ---- outcomes ----
 
         /**
-         * A group of this incarnation is committed in an entry of this type and term: returns its proposals if they still
-         * wait.
+         * Records the commit of one of this process's groups. Returns its proposals, or null if they no longer wait.
          */
         @Nullable
         List<Proposal> committed(EntryType type, long sequence, long term) {
@@ -227,7 +222,7 @@ record ProposalGroup(EntryType type, Origin origin, long term, long tick, int by
             return null;
         }
 
-        /** An entry of this term is committed: what was proposed in an earlier one and is not before it will never be. */
+        /** Handles a committed entry of this term: groups still pending from earlier terms can no longer commit. */
         void termCommitted(long term) {
             while (!groups.isEmpty() && groups.getFirst().term() < term) {
                 ProposalGroup group = groups.removeFirst();
@@ -236,12 +231,15 @@ record ProposalGroup(EntryType type, Origin origin, long term, long tick, int by
             }
         }
 
-        /** Groups up to this sequence number may have been committed unseen. */
+        /** Forbids retrying groups up to this sequence number, since a snapshot may already include them. */
         void unknownUpTo(long sequence) {
             unknownUpTo = sequence;
         }
 
-        /** It cannot be committed from now on. A change of membership is not repeated: its checks are out of date. */
+        /**
+         * Retries a group that can no longer be committed. Fails it instead if a snapshot may include it, or if it is a
+         * membership change, whose checks are out of date.
+         */
         private void overtaken(ProposalGroup group) {
             if (group.type() == EntryType.NORMAL && group.origin().sequence() > unknownUpTo) {
                 dropped.addLast(new Dropped(group, Long.MIN_VALUE));
@@ -250,7 +248,7 @@ record ProposalGroup(EntryType type, Origin origin, long term, long tick, int by
             }
         }
 
-        /** The leader of {@code term} has not taken a group and never will; ignored if it has its outcome already. */
+        /** Queues a group that the leader of {@code term} will never append for a retry, if it is still pending. */
         void dropped(long sequence, long term, long tick) {
             for (Iterator<ProposalGroup> i = groups.iterator(); i.hasNext(); ) {
                 ProposalGroup group = i.next();
@@ -263,22 +261,21 @@ record ProposalGroup(EntryType type, Origin origin, long term, long tick, int by
         }
 
         /**
-         * The next group that is to be proposed anew; null if there is none, or if it was dropped in this very tick and
-         * term.
+         * Returns the next group to retry; null if there is none, or if it was dropped in the current tick and term.
          */
         @Nullable
         ProposalGroup nextDropped(long tick, long term) {
             Dropped first = dropped.peekFirst();
-            // The leader that dropped it is not asked again at once.
+            // Wait for the next tick before retrying with the leader that dropped the group.
             return first != null && (first.tick < tick || first.group.term() != term) ? first.group : null;
         }
 
-        /** Takes out what {@link #nextDropped} returned. */
+        /** Removes the group that {@link #nextDropped} returned. */
         void removeDropped() {
             dropped.removeFirst();
         }
 
-        /** Ends those that have waited since before {@code tick}. They may still be committed. */
+        /** Fails the groups first proposed before {@code tick}. They may still be committed. */
         void expire(long tick, Function<ProposalGroup, EtcdError> error) {
             for (Iterator<ProposalGroup> i = groups.iterator(); i.hasNext(); ) {
                 ProposalGroup group = i.next();

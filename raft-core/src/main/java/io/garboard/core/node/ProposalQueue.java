@@ -4,7 +4,7 @@ import io.garboard.core.error.EtcdError;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** Proposals that wait for the raft loop, bounded in number and bytes. Any thread offers, and the raft loop takes. */
+/** Proposals waiting for the Raft loop, bounded in number and bytes. Any thread may add; only that loop removes. */
 final class ProposalQueue {
     private final BoundedQueue<Proposal> queue;
     private final AtomicLong bytes = new AtomicLong();
@@ -13,7 +13,7 @@ final class ProposalQueue {
         this.queue = new BoundedQueue<>(capacity);
     }
 
-    /** Returns null if the proposal is queued. */
+    /** Queues the proposal and returns null, or returns an error if the queue is full or closed. */
     @Nullable
     EtcdError offer(Proposal proposal, long bytesMax) {
         int size = proposal.encodedSize();
@@ -29,7 +29,7 @@ final class ProposalQueue {
         return queue.peek();
     }
 
-    /** As {@link BoundedQueue#take}. */
+    /** Removes and returns the oldest proposal, or null if there is none; see {@link BoundedQueue#take}. */
     @Nullable
     Proposal take() {
         Proposal next = queue.take();

@@ -18,24 +18,29 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts what is proposed on this member into the log: all that waits becomes one group, within limits, so that while one
- * group is made durable the next gathers. A leader puts its own groups and those of other members into entries; any
- * other member sends its own to the leader it knows.
+ * Batches this member's queued proposals into groups, one per log entry. The next group accumulates while the previous
+ * one is being made durable. A leader appends its own and forwarded groups; other members forward theirs to the leader.
+ * A group is retried only if it will certainly not be committed, never if its outcome is unknown.
  *
- * <p>{@link #offer}, {@link #offerChange} and the counts are for any thread, the rest is confined to the raft loop. A group
- * that was certainly not taken is proposed anew; one whose outcome is unknown never is.
+ * <p>{@link #offer}, {@link #offerChange} and the counters are thread-safe. The rest is confined to the Raft loop.
  */
 final class Proposer {
 
     private static final int QUEUED_CHANGES = 64;
 
-    /** Groups on their way to the leader at a time: while they are, the next gathers. */
+    /**
+     * The limit on groups in flight to the leader, counting those proposed in this tick or the previous one. At the
+     * limit, commands accumulate for the next group.
+     */
     private static final int SENT_MAX = 4;
 
-    /** Nothing can overtake within the log, so a backlog beyond this stays in the queue, where urgent commands pass it. */
+    /**
+     * The limit on proposed but unapplied bytes. The log cannot be reordered, so further commands stay in the queue,
+     * where vital writes such as Lease renewals can overtake them.
+     */
     private static final long BACKLOG_BYTES = 4 << 20;
 
-    /** Further urgent commands queue with the others. */
+    /** The capacity of the priority queue for vital writes. Any excess goes to the ordinary queue. */
     private static final NodeConfig.Limits.Bound URGENT = new NodeConfig.Limits.Bound(4096, 2 << 20);
 
     private static final Proposal[] NO_PROPOSALS = {};
@@ -67,7 +72,7 @@ final class Proposer {
     private long unappliedBytes;
     private int gatheredBytes;
 
-    /** Proposed since ordinary commands last had a turn. */
+    /** The bytes of vital (prioritized) writes proposed since ordinary commands last had a turn. */
     private long urgentBytesAhead;
 
     private long ticks;
@@ -87,9 +92,9 @@ final class Proposer {
         this.sequence = random.nextLong() >>> 2;
     }
 
-    // ---- any thread ----
+    // Thread-safe methods.
 
-    /** Queues a command for the raft loop; returns false if it cannot, and has failed it. */
+    /** Queues a command for the Raft loop, or fails the command and returns false. */
     boolean offer(Proposal command) {
         NodeConfig.Limits limits = config.limits();
         long applied = state.appliedIndex;
@@ -100,13 +105,13 @@ final class Proposer {
         if (command.isUrgent() && !state.applyStalled && urgent.offer(command, URGENT.bytes()) == null) {
             return true;
         }
-        // In a cluster, a burst also has to wait for replication.
+        // Allow a larger queue with several voters, since a burst must then also wait for replication.
         long replicationBytes =
                 state.membership.voters().size() > 1 ? Math.min(limits.queued().bytes(), limits.uncommittedBytes()) : 0;
         return offer(command, commands, limits.queued().bytes() + replicationBytes);
     }
 
-    /** The same for a change of membership. */
+    /** Queues a membership change for the Raft loop, or fails the change and returns false. */
     boolean offerChange(Proposal change) {
         return offer(change, changes, Long.MAX_VALUE);
     }
@@ -123,18 +128,18 @@ final class Proposer {
         return false;
     }
 
-    /** Proposals without an outcome yet. */
+    /** Returns the number of accepted proposals that have no outcome yet. */
     long pendingCount() {
         long accepted = commands.accepted() + urgent.accepted() + changes.accepted();
         return Math.max(0, accepted - state.completedProposals - failedCount.get());
     }
 
-    /** Proposals that got an error since start. */
+    /** Returns the number of proposals that were refused or have failed since startup. */
     long failedCount() {
         return refusedCount.get() + failedCount.get();
     }
 
-    // ---- into the log ----
+    // Call the methods below on the Raft loop.
 
     boolean hasWork() {
         return !outgoing.isEmpty()
@@ -149,7 +154,10 @@ final class Proposer {
         return (hasUrgent() || hasOrdinary()) && mayPropose(EntryType.NORMAL);
     }
 
-    /** A flood of urgent commands must not keep the others out by filling the backlog. */
+    /**
+     * Returns whether a vital (prioritized) write can be proposed. Only a limited amount may bypass a full backlog, so
+     * that a flood of vital writes cannot starve ordinary commands.
+     */
     private boolean hasUrgent() {
         return !urgent.isEmpty() && (urgentBytesAhead < URGENT.bytes() || !isBacklogged());
     }
@@ -163,11 +171,14 @@ final class Proposer {
         if (state.backlogged != backlogged) {
             state.backlogged = backlogged;
         }
-        // The apply loop may have finished before it saw the flag.
+        // Check again: the apply loop may have drained the backlog before it saw the flag, and sent no wake-up.
         return backlogged && backlogBytes() >= BACKLOG_BYTES;
     }
 
-    /** Only this member's own, or a storm through another would starve it. */
+    /**
+     * Returns the size of this member's proposals that are not applied yet. Other members' proposals do not count, or
+     * heavy load through one of them would starve this member.
+     */
     private long backlogBytes() {
         while (!unapplied.isEmpty() && unapplied.getFirst().index <= state.appliedIndex) {
             unappliedBytes -= unapplied.removeFirst().bytes;
@@ -184,10 +195,10 @@ final class Proposer {
         return group != null && mayPropose(group.type()) ? group : null;
     }
 
-    /** Whether a group of this type could be put into the log, or sent to the leader. */
+    /** Returns whether a group of this type can be appended, or forwarded to the leader, now. */
     private boolean mayPropose(EntryType type) {
         if (state.applyStalled) {
-            // Nobody would ever be told how it ended.
+            // During an apply stall, the caller would never learn the outcome.
             return false;
         }
         if (core.role() == RoleKind.LEADER) {
@@ -198,7 +209,7 @@ final class Proposer {
                 && (type == EntryType.CONFIG || inflight.countSince(ticks - 1, SENT_MAX) < SENT_MAX);
     }
 
-    /** Proposes what waits, as far as that can be done now. */
+    /** Appends or forwards as many queued proposals as the limits allow. */
     void propose() {
         forwarded.observe();
         while (hasForwarded(EntryType.NORMAL)) {
@@ -210,7 +221,7 @@ final class Proposer {
         }
         while (hasCommands()) {
             proposeCommands();
-            // Large entries share one fsync, up to the backlog. Small commands gather for the next round.
+            // Continue after a large entry, so that several share one fsync. Small commands wait for the next step.
             if (gatheredBytes < BACKLOG_BYTES / 16) {
                 break;
             }
@@ -242,7 +253,10 @@ final class Proposer {
         }
     }
 
-    /** As many of the commands that wait as fit into one entry. Urgent ones come first, and get half of it if others wait. */
+    /**
+     * Proposes as many queued commands as fit into one entry. Vital writes, such as Lease renewals, go first, but get
+     * only half of the entry if ordinary commands are ready too.
+     */
     private void proposeCommands() {
         NodeConfig.Limits.Bound batch = config.limits().batch();
         boolean backlogged = isBacklogged();
@@ -262,7 +276,7 @@ final class Proposer {
         }
     }
 
-    /** Takes at least one command, however large. */
+    /** Moves commands from the queue into the next group, up to the limits. The first may exceed the byte limit. */
     private void gather(ProposalQueue queue, int countMax, long bytesMax) {
         int before = gathered.size();
         for (Proposal next = queue.peek(); next != null && gathered.size() < countMax; next = queue.peek()) {
@@ -278,7 +292,7 @@ final class Proposer {
         }
     }
 
-    /** Whether its caller still waits for it; if not, it is dropped here. */
+    /** Starts the proposal, or cancels it and returns false if its caller no longer waits. */
     private boolean begins(Proposal proposal) {
         boolean wanted = proposal.begin();
         if (!wanted) {
@@ -303,7 +317,7 @@ final class Proposer {
         uncommitted.appended(core.propose(type, data), data.length);
     }
 
-    /** What this member appended as leader and is not committed, so that the log does not run ahead of a lost majority. */
+    /** Tracks the leader's uncommitted entries, to bound the log's growth while no quorum acknowledges them. */
     private static final class UncommittedEntries {
 
         private final NodeConfig.Limits limits;
@@ -324,7 +338,7 @@ final class Proposer {
             bytes += entryBytes;
         }
 
-        /** Whether the log may grow. */
+        /** Returns whether the uncommitted entries are below their limits, so that another may be appended. */
         boolean hasRoom() {
             long commitIndex = core.commitIndex();
             while (!entries.isEmpty() && entries.getFirst().index <= commitIndex) {
@@ -335,9 +349,8 @@ final class Proposer {
         }
     }
 
-    // ---- other members ----
 
-    /** Takes a message that is about proposals; returns false for any other. */
+    /** Handles a forwarded proposal or a rejection of one. Returns false for any other message. */
     boolean receive(Message message) {
         if (message instanceof ProposeRequest request) {
             forwarded.receive(request);
@@ -349,7 +362,7 @@ final class Proposer {
         return true;
     }
 
-    /** What is to be sent to other members. */
+    /** Returns and clears the messages to send to other members. */
     List<Message> takeOutgoing() {
         List<Message> taken = outgoing;
         if (!taken.isEmpty()) {
@@ -358,9 +371,8 @@ final class Proposer {
         return taken;
     }
 
-    // ---- outcomes ----
 
-    /** The proposals that a committed entry was made of, if they are this member's and still wait. */
+    /** Returns the proposals in a committed entry if they are this member's and still waiting, otherwise null. */
     @Nullable
     List<Proposal> proposalsOf(Entry committed) {
         inflight.termCommitted(committed.term());
@@ -373,12 +385,12 @@ final class Proposer {
         return mine ? inflight.committed(committed.type(), origin.sequence(), committed.term()) : null;
     }
 
-    /** A snapshot replaces entries that this member has not seen, and any group so far may be in them. */
+    /** Forbids retrying the groups proposed so far, since an incoming snapshot may already include them. */
     void skipsEntries() {
         inflight.unknownUpTo(sequence);
     }
 
-    /** A tick has passed: requests that have waited too long are given up. */
+    /** Advances time by one tick, and fails the proposals that have timed out. */
     void tick(long nowNanos) {
         ticks++;
         forwarded.tick();
@@ -399,7 +411,7 @@ final class Proposer {
         ticksChangesStuck = failIfStuck(mayPropose(EntryType.CONFIG), changes, ticksChangesStuck, nowNanos);
     }
 
-    /** Returns for how long nothing of a queue could be proposed; what waits fails once a request may take no longer. */
+    /** Returns for how many ticks the queue has been blocked, and fails its proposals after the request timeout. */
     private long failIfStuck(boolean moves, ProposalQueue queue, long ticksBefore, long nowNanos) {
         if (moves) {
             return 0;
@@ -418,7 +430,7 @@ final class Proposer {
         }
     }
 
-    /** Takes no more, and ends what waits for the raft loop. */
+    /** Rejects further proposals, and fails the queued ones. */
     void close() {
         urgent.close();
         failQueued(urgent, EtcdError.STOPPED);
@@ -428,7 +440,7 @@ final class Proposer {
         failQueued(changes, EtcdError.STOPPED);
     }
 
-    /** Ends what is in the log or on its way there, after {@link #close}. */
+    /** Fails the proposals that were already appended or forwarded. Call after {@link #close}. */
     void abandon() {
         forwarded.stop();
         inflight.failAll(EtcdError.STOPPED);

@@ -20,17 +20,21 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Drives the core: gives it what has come in, writes down what it wants written, sends what it wants sent and gives what is
- * committed to the apply loop.
+ * Drives {@link RaftCore}: feeds it messages, proposals and ticks, writes its entries to the WAL, sends its messages,
+ * and passes committed entries to the apply loop.
  *
- * <p>Its steps never overlap, and nothing else may use it but for what is marked. What is thrown halts the member, and ends this loop.
+ * <p>The loop's steps never overlap. Other threads may use only the fields and methods marked for that. Any exception
+ * halts the member and ends the loop.
  */
 final class RaftLoop {
 
-    /** How much is given to the apply loop at a time; also what is read back from disk at a time after a restart. */
+    /** The size limit of one batch for the apply loop, and so of one read from the WAL during replay. */
     private static final long COMMITTED_BYTES = 4 << 20;
 
-    /** A WAL replay reads faster than it applies, and would fill a small heap. Proposals are in memory anyway. */
+    /**
+     * Limits unapplied bytes during WAL replay, which reads faster than it applies and would fill a small heap. The
+     * limit is lifted while proposals are pending, since those are in memory anyway.
+     */
     private static final long REPLAY_BYTES = HeapShare.of(128L << 20);
 
     /** An entry up to this size takes less time to apply than another thread takes to wake up. */
@@ -38,7 +42,7 @@ final class RaftLoop {
 
     private static final int INBOX_MESSAGES = 4096;
 
-    // ---- what other threads use as well ----
+    // Fields that other threads also use.
 
     final TimeoutCause timeoutCause;
     final Proposer proposer;
@@ -46,13 +50,13 @@ final class RaftLoop {
     final TransferRequests transfers;
     final NodeSnapshots snapshots;
     private final BoundedQueue<Message> inbox = new BoundedQueue<>(INBOX_MESSAGES);
-    /** Members to which messages were lost; bounded, since there is one element a member. */
+    /** The ids of members to which messages may have been lost. Bounded by the number of members. */
     private final Set<Long> unreachable = ConcurrentHashMap.newKeySet();
 
     /** Members whose process seems to have ended. */
     private final Set<Long> exited = ConcurrentHashMap.newKeySet();
 
-    // ---- what it works with ----
+    // The loop's own components and state.
 
     private final NodeConfig config;
     private final NodeEnvironment environment;
@@ -72,11 +76,11 @@ final class RaftLoop {
     private long appliedSeen;
     private boolean purgeDue;
 
-    /** Completed while the loop does not run. */
+    /** Completes when the loop ends. It is also complete before the loop is started. */
     private volatile CompletableFuture<Void> ended = CompletableFuture.completedFuture(null);
 
     private volatile boolean closing;
-    /** All that is left to do is to give out what is committed. */
+    /** Whether shutdown is in its last phase, which only passes the remaining committed entries to the apply loop. */
     private boolean finishing;
 
     RaftLoop(
@@ -121,25 +125,25 @@ final class RaftLoop {
         applyLoop.wake();
     }
 
-    // ---- any thread ----
+    // Thread-safe methods.
 
     void start() {
         ended = new CompletableFuture<>();
         loop.start();
     }
 
-    /** To be called when something has been left for it. */
+    /** Wakes the loop. Call after queuing work for it. */
     void wake() {
         loop.wake();
     }
 
-    /** Queues a message from another member. A full queue drops it: its sender repeats what matters. */
+    /** Queues a message from another member. Drops it if the queue is full, since Raft tolerates message loss. */
     void receive(Message message) {
         inbox.offer(message);
         loop.wake();
     }
 
-    /** Notes that what was sent to a member last may be lost. */
+    /** Reports that recent messages to the member may have been lost. */
     void unreachable(long memberId) {
         unreachable.add(memberId);
         loop.wake();
@@ -151,8 +155,8 @@ final class RaftLoop {
     }
 
     /**
-     * Ends it, and waits for that: it transfers the leadership, refuses what is new, and goes on until everything that is
-     * committed is with the apply loop, or that has failed or applies nothing any more.
+     * Stops the loop and waits for it. The loop transfers leadership, rejects new requests, and continues until the
+     * apply loop has received all committed entries, has failed, or is stalled.
      */
     void close() {
         closing = true;
@@ -162,7 +166,7 @@ final class RaftLoop {
         wal.close();
     }
 
-    // ---- the loop ----
+    // Methods that run on the Raft loop.
 
     private long step() {
         if (state.raftLoopEnded) {
@@ -195,14 +199,14 @@ final class RaftLoop {
         return Long.MAX_VALUE;
     }
 
-    /** Takes no more, and ends what is not in the log. */
+    /** Rejects further requests, and fails the queued proposals, reads and leadership transfers. */
     private void refuse() {
         proposer.close();
         reads.close();
         transfers.close();
     }
 
-    /** Gives out what is committed, as far as there is room; returns whether that is all. */
+    /** At shutdown, passes committed entries to the apply loop as room allows. Returns whether the loop may end. */
     private boolean finish(long nowNanos) throws IOException {
         wal.takeOutcome();
         takeApplied();
@@ -217,7 +221,7 @@ final class RaftLoop {
         return done && wal.isIdle();
     }
 
-    /** Ends everything that still waits. */
+    /** Fails all pending requests, and marks the loop as ended. */
     private void end() {
         refuse();
         proposer.abandon();
@@ -244,7 +248,7 @@ final class RaftLoop {
                 || (core.hasCommitted() && hasRoom());
     }
 
-    /** Does everything that is to be done now. */
+    /** Runs one iteration of the loop, which handles all pending input. */
     void doWork(long nowNanos) throws IOException {
         wal.takeOutcome();
         takeApplied();
@@ -288,10 +292,10 @@ final class RaftLoop {
 
     private void tick(long nowNanos) throws IOException {
         publisher.ticking(nowNanos);
-        // After a pause of the process, time is not made up for: what was missed was missed by everyone's clock.
+        // After a process pause, skip the missed ticks instead of running them in a burst.
         nextTickNanos = Math.max(nextTickNanos + config.tickNanos(), nowNanos);
         applyProgress.tick(snapshots.isInstalling());
-        // An election must not time out while its votes wait for this member's disk.
+        // Pause the election timer while vote messages are waiting for this member's WAL fsync.
         if (core.leaderId() != 0 || !wal.holdsMessages()) {
             core.tick();
         }
@@ -307,7 +311,7 @@ final class RaftLoop {
         purgeDue = true;
     }
 
-    /** Once a tick, but not while an fsync runs, which under load it does at every tick. */
+    /** Runs the WAL purge once per tick, but between fsyncs: under load, an fsync is running at every tick. */
     private void purgeIfDue() throws IOException {
         if (purgeDue && wal.isIdle() && !snapshots.isInstalling()) {
             purgeDue = false;
@@ -316,11 +320,11 @@ final class RaftLoop {
         }
     }
 
-    /** The index is read first: a membership that is seen then is at least as new. */
+    /** Reports apply progress to the core. Reads the index first, so that the membership is at least as new. */
     private void takeApplied() throws IOException {
         snapshots.takeOutcomes();
         if (snapshots.isInstalling()) {
-            // What is applied now may be in the snapshot only: the core hears of it with the rest.
+            // The applied index may be the snapshot's and not in the WAL. The core learns it when the install ends.
             return;
         }
         long applied = state.appliedIndex;
@@ -336,14 +340,13 @@ final class RaftLoop {
         }
     }
 
-    /** What the state machine has applied and the core does not go by yet. */
+    /** Returns the applied membership if the Raft core has yet to adopt it, otherwise null. */
     private @Nullable Membership newMembership() {
         Membership membership = state.appliedMembership;
         boolean isNew = membership != null && !membership.equals(state.membership) && !snapshots.isInstalling();
         return isNew ? membership : null;
     }
 
-    // ---- what the core wants done ----
 
     private void processReady() throws IOException {
         while (core.hasReady() || (core.hasCommitted() && hasRoom())) {
@@ -356,7 +359,7 @@ final class RaftLoop {
     }
 
     private void process(Ready ready) throws IOException {
-        // Before a message leaves, this member must no longer answer by what it was before.
+        // Publish first: once a message is sent, this member must not serve requests in its previous role.
         publisher.publish();
         wal.process(ready);
         applyLoop.walDurable(core.durableIndex());
@@ -399,7 +402,7 @@ final class RaftLoop {
         }
         publisher.publish();
         state.addCommitted(bytes);
-        // A single member sends no heartbeats that a slow command could delay.
+        // A single member may apply a small entry on this thread: it sends no heartbeats that this could delay.
         List<Proposal> waiting = batch.get(0).attachment();
         boolean lone = batch.size() == 1 && waiting != null && waiting.size() <= 2 && bytes <= SMALL_ENTRY_BYTES;
         applyLoop.enqueueCommitted(batch, lone && core.mayReadLocally() && !proposer.hasWork());

@@ -25,8 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node whose raft loop and apply loop run by themselves. Puts the parts together, and is their side towards all other
- * threads: it leaves for a loop what it is asked for, and wakes that.
+ * The {@link Node} implementation, which owns the WAL, the Raft loop and the apply loop. It is their thread-safe
+ * facade: a call queues a request for a loop, and wakes that loop.
  */
 public final class RaftNode implements Node {
 
@@ -73,11 +73,10 @@ public final class RaftNode implements Node {
         raftLoop.wake();
     }
 
-    /** Opens a node and sets it going: {@link RaftNode#start}, unless a simulation steps it. */
+    /** Opens and starts a node. Production uses {@link RaftNode#start}; a simulation steps the loops itself. */
     @FunctionalInterface
     public interface Starter {
 
-        /** As {@link RaftNode#start}. */
         RaftNode start(
                 NodeConfig config,
                 NodeEnvironment environment,
@@ -89,12 +88,12 @@ public final class RaftNode implements Node {
     }
 
     /**
-     * Opens the log and sets the loops going.
+     * Opens the WAL and starts the Raft and apply loops.
      *
-     * @param founding the payloads of the {@code CONFIG} entries that a new cluster begins with, the same on each of its
-     *     founding members; not looked at once there is a log
-     * @throws io.garboard.core.wal.WalCorruptException if the log is damaged
-     * @throws IOException if the log cannot be opened, is another member's, or does not go with the state
+     * @param founding the payloads of the {@code CONFIG} entries that a new cluster begins with, identical on all
+     *     initial members; ignored unless the WAL is new
+     * @throws io.garboard.core.wal.WalCorruptException if the WAL is corrupt
+     * @throws IOException if the WAL cannot be opened, is another member's, or does not match the state machine
      */
     public static RaftNode start(
             NodeConfig config,
@@ -110,7 +109,7 @@ public final class RaftNode implements Node {
         return node;
     }
 
-    /** As {@link #start}, but nothing runs yet: the simulation steps the loops itself, in its one thread. */
+    /** Opens a node without starting its loops, so that a simulation can step them on its own thread. */
     static RaftNode open(
             NodeConfig config,
             NodeEnvironment environment,
@@ -145,7 +144,7 @@ public final class RaftNode implements Node {
         }
     }
 
-    // ---- any thread ----
+    // Thread-safe methods.
 
     @Override
     public void propose(Proposal proposal) {
@@ -185,7 +184,7 @@ public final class RaftNode implements Node {
         raftLoop.wake();
     }
 
-    /** Transfers the leadership as a stop would, but goes on serving. Completes whatever the outcome. */
+    /** Transfers leadership as a shutdown would, but keeps serving. The future completes even if that fails. */
     public CompletableFuture<Void> handOver() {
         CompletableFuture<Void> done = new CompletableFuture<>();
         transferLeadership(TransferRequests.MOST_ADVANCED, new TransferCallback() {
@@ -202,13 +201,13 @@ public final class RaftNode implements Node {
         return done;
     }
 
-    /** Offers the leadership to a voter that reaches more members. The core may decline. */
+    /** Offers leadership to a voter that can reach more members. The Raft core may ignore the request. */
     public void preferLeader(long memberId) {
         raftLoop.transfers.prefer(memberId);
         raftLoop.wake();
     }
 
-    /** Steps down in favour of a voter, although that lacks entries which are not committed. The core may decline. */
+    /** Steps down in favour of a voter, even if it lacks uncommitted entries. The core may ignore the request. */
     public void resignTo(long memberId) {
         raftLoop.transfers.resignTo(memberId);
         raftLoop.wake();
@@ -223,13 +222,13 @@ public final class RaftNode implements Node {
         return raftLoop.proposer.lastError;
     }
 
-    /** Asks the WAL to drop the applied entries up to this one. To be repeated until the first index is beyond it. */
+    /** Asks the WAL to drop the applied entries up to {@code index}. Repeat until its first index is higher. */
     public void purgeWal(long index) {
         state.purgeIndex = index;
         applyLoop.wake();
     }
 
-    /** The term and the log end, as of the last message that left. */
+    /** Returns the term and last log position, at least as recent as any message that this member has sent. */
     public RaftPosition position() {
         return state.position;
     }
@@ -239,37 +238,40 @@ public final class RaftNode implements Node {
         return state.position.logEnd().term() > foundingTerm;
     }
 
-    /** Whether such an entry is committed and fsynced, so that {@link #hasHistory} holds after any crash. */
+    /** Returns whether an elected leader's entry is committed and fsynced, so {@link #hasHistory} survives a crash. */
     public boolean hasDurableHistory() {
         return state.durableTerm > foundingTerm;
     }
 
-    /** See {@link RaftCore#excludeSuccessors}. */
+    /** Sets the voters that this leader must not choose when it gives up leadership because of its own disk. */
     public void excludeSuccessors(List<Long> memberIds) {
         raftLoop.transfers.exclude(memberIds);
     }
 
-    /** A member's connection closed and a new one was refused. */
+    /** Reports that a peer's process seems to have exited: its connection closed, and a new one was refused. */
     public void exited(long memberId) {
         raftLoop.exited(memberId);
     }
 
-    /** Why another member should serve this one's clients; empty if there is no reason, or no other voter. */
+    /** Returns why clients should use another member; empty if there is no reason, or no other voter. */
     public String unavailability() {
         return state.unavailability;
     }
 
-    /** Whether a stall may keep this member from applying what the others commit. */
+    /** Returns whether a WAL or apply stall may keep this member from applying entries that the others commit. */
     public boolean fallsBehind() {
         return state.fallsBehind;
     }
 
-    /** Whether a WAL fsync has been running for an election timeout. */
+    /** Returns whether a WAL fsync has been running for an election timeout. Always false for a sole voter. */
     public boolean isWalStalled() {
         return state.walStalled;
     }
 
-    /** The same, also for a sole voter, whose Raft loop waits for the fsync. */
+    /**
+     * Returns whether a WAL fsync has been running for an election timeout. Unlike {@link #isWalStalled}, this also
+     * works for a sole voter, whose Raft loop blocks in the fsync.
+     */
     public boolean hasHungFsync() {
         return state.walStalled || fsyncs().runningNanos() >= config.electionTicks() * config.tickNanos();
     }
@@ -283,33 +285,33 @@ public final class RaftNode implements Node {
         return TimeUnit.NANOSECONDS.toMillis(state.fsyncNanos);
     }
 
-    /** How many moves of the leadership this member has reported for a reason. */
+    /** Returns how many leadership moves this member has reported with the given reason. */
     public long moves(LeadershipMove reason) {
         return state.moves.getOrDefault(reason, 0L);
     }
 
-    /** What was sent to a member last may be lost: a leader finds out anew what it has. */
+    /** Reports that recent messages to a member may be lost, so that the leader probes its log position again. */
     public void unreachable(long memberId) {
         raftLoop.unreachable(memberId);
     }
 
-    /** How a snapshot went that {@link SnapshotSender#send} was asked for. Any thread. */
+    /** Reports the outcome of a {@link SnapshotSender#send} call. Thread-safe. */
     public void snapshotSent(long memberId, boolean delivered) {
         raftLoop.snapshots.sent(memberId, delivered);
         raftLoop.wake();
     }
 
-    /** Whether a snapshot is coming in or being built: the leader is told so when it asks. Any thread. */
+    /** Sets whether a snapshot is being received or built, which this member reports to its leader. Thread-safe. */
     public void takesSnapshot(boolean on) {
         state.takesSnapshot = on;
     }
 
-    /** Takes a message from another member. */
+    /** Queues a message from another member for the Raft loop. */
     public void receive(Message message) {
         raftLoop.receive(message);
     }
 
-    /** A message was not sent and never will be: its receiver has not seen it. Any thread. */
+    /** Reports that a message will never be sent, so that a forwarded proposal can be retried. Thread-safe. */
     public void notSent(Message message) {
         if (message instanceof ProposeRequest request) {
             receive(new ProposalDropped(request.to(), request.from(), request.term(), request.sequence()));
@@ -347,7 +349,7 @@ public final class RaftNode implements Node {
 
     @Override
     public long pauses() {
-        // In this order: the loop counts a pause before it says that it has ticked.
+        // Read the tick time before the count: the Raft loop counts a pause before it publishes the tick time.
         long sinceNanos = environment.clock().getAsLong() - state.tickedNanos;
         return config.isPause(sinceNanos) || state.leadershipInDoubt ? -1 : state.pauses;
     }

@@ -10,12 +10,12 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reads that wait for a read index: all that wait share one round, and while it is under way the next gathers. {@link
- * #offer} is for any thread, the rest is confined to the raft loop.
+ * Batches linearizable reads: all waiting reads share one read index round, and later ones queue for the next.
+ * {@link #offer} is thread-safe; everything else is confined to the Raft loop.
  */
 final class ReadRequests {
 
-    /** A round that is lost on the way is begun again after this many ticks. */
+    /** A read index request without a response is retried after this many ticks. */
     private static final int RETRY_TICKS = 5;
 
     private final int timeoutTicks;
@@ -24,7 +24,7 @@ final class ReadRequests {
     private final ApplyLoop applyLoop;
 
     private List<ReadIndexCallback> round = List.of();
-    /** Begins at random, so that no answer to a question from before a restart is taken for one to a question of now. */
+    /** The current read index request's id. Starts at random, so responses from before a restart do not match. */
     private long context;
 
     private boolean begun;
@@ -39,7 +39,7 @@ final class ReadRequests {
         this.queue = new BoundedQueue<>(config.limits().queuedReads());
     }
 
-    /** Queues a read; returns the error if it cannot. */
+    /** Queues a read and returns null, or returns an error if the queue is full or closed. */
     @Nullable
     EtcdError offer(ReadIndexCallback callback) {
         return queue.offer(callback);
@@ -49,7 +49,7 @@ final class ReadRequests {
         return round.isEmpty() && !queue.isEmpty() && applyLoop.hasRoomForReads();
     }
 
-    /** Begins a round for all reads that wait, unless one is under way. */
+    /** Starts a read index round for all queued reads, or resends the current round's request to a new leader. */
     void begin() {
         if (!round.isEmpty() && core.leaderId() != 0 && (!begun || askedInTerm != core.term())) {
             ask();
@@ -70,7 +70,7 @@ final class ReadRequests {
         askedInTerm = core.term();
     }
 
-    /** A round was answered: its reads go on once the apply loop has applied its index. */
+    /** Passes the current round's reads to the apply loop, which releases them once the read index is applied. */
     void answered(ReadState answer) {
         if (answer.context() == context && !round.isEmpty()) {
             applyLoop.enqueueReads(answer.index(), round);
@@ -78,7 +78,7 @@ final class ReadRequests {
         }
     }
 
-    /** @param applyStalled no read would be answered after its round */
+    /** @param applyStalled if true, all reads fail, since their read index would never be applied */
     void tick(boolean applyStalled) {
         if (applyStalled) {
             failAll(EtcdError.TIMEOUT_APPLY_TOO_SLOW);
@@ -94,7 +94,7 @@ final class ReadRequests {
         }
     }
 
-    /** Takes no more, and ends all that wait for an index. */
+    /** Rejects further reads, and fails those that wait for a read index. */
     void close() {
         queue.close();
         failAll(EtcdError.STOPPED);

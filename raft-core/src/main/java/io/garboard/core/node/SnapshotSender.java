@@ -1,26 +1,26 @@
 package io.garboard.core.node;
 
 /**
- * Brings a member that needs entries which the log does not have any more up to date, by a snapshot. Implemented outside of
- * the node; how it went is told by {@code RaftNode.snapshotSent}.
+ * Sends snapshots to members that need entries which the WAL no longer has. The implementation reports each outcome
+ * through {@code RaftNode.snapshotSent}.
  */
 public interface SnapshotSender {
 
-    /** For a member that is alone, and for tests: nothing is ever delivered. */
+    /** A sender that does nothing, for a member without peers and for tests. */
     SnapshotSender NONE = (toMemberId, term, atLeastIndex) -> {};
 
     /**
-     * Sends the member a snapshot. Called on the raft loop of the leader, at most once for a member until its outcome was
-     * told; must not block.
+     * Sends a snapshot to a member. Called on the leader's Raft loop, and not again for that member until the outcome
+     * is reported. Must not block.
      *
-     * @param term the leader's
-     * @param atLeastIndex the snapshot must include this entry, since the log begins after it or it changes the members
+     * @param term the leader's term
+     * @param atLeastIndex an entry that the snapshot must include, as the WAL starts after it or it changes membership
      */
     void send(long toMemberId, long term, long atLeastIndex);
 
     /**
-     * The lowest index of the snapshots that are on their way or wanted again soon, {@link Long#MAX_VALUE} if there are
-     * none: their receivers need the entries after them. Any thread.
+     * Returns the lowest index of the snapshots that are being sent or may be resent soon, or {@link Long#MAX_VALUE} if
+     * there are none. The WAL should keep the later entries for the receivers. Must be thread-safe.
      */
     default long lowestIndexInUse() {
         return Long.MAX_VALUE;

@@ -10,113 +10,106 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the log drives. Deterministic: equal entries lead to equal state on every member.
+ * The replicated state machine. It must be deterministic: equal entries lead to equal state on every member.
  *
- * <p>{@link #applied} and {@link #membership} are first called by the thread that starts the node, before the loops
- * run; everything after that is called on the apply loop only.
+ * <p>Calls at startup come from the thread that starts the node, before the loops run. All later calls come from the
+ * apply loop, except {@link #walDurable}.
  */
 public interface StateMachine {
 
     /**
-     * The last entry whose effects are in the state as it was opened, which a crash of the machine cannot undo; {@link
-     * LogPosition#START} if none. The log is replayed from the next one on. Called at start.
+     * Returns the position of the last entry that is durably applied in the opened state, or {@link LogPosition#START}
+     * if there is none. WAL replay begins with the next entry. Called at startup.
      */
     LogPosition applied();
 
     /**
-     * The snapshot whose state this was opened with, if a crash may have kept the log from learning of it: then, and only
-     * then, the state may be ahead of the log. Called once, at start.
+     * Returns the position of the installed snapshot if a crash may have prevented the WAL from being reset to it,
+     * otherwise null. Only in that case is it normal for the state to be ahead of the WAL. Called at startup.
      */
     default @Nullable LogPosition snapshotAheadOfLog() {
         return null;
     }
 
     /**
-     * Whether it is known apart from this state that another voter has the data too, so that what is damaged here may be
-     * dropped. At start.
+     * Returns whether another voter is known to have the data, so that corrupt local data may be discarded. The result
+     * does not depend on this state's own member list. Called at startup.
      */
     default boolean isReplaceable() {
         return false;
     }
 
-    /** Whether this state replaces a corrupt one, and may not have caught up with it. At start. */
+    /** Returns whether this state replaces a corrupt one, and may not have caught up with it. Called at startup. */
     default boolean isRebuilding() {
         return false;
     }
 
-    /** A repair is about to drop entries from the WAL: keeps a copy for the operator. At start. */
+    /** Saves a copy of the WAL for the operator, before a repair drops entries from it. Called at startup. */
     default void keepWal() throws IOException {}
 
     /**
-     * The state is ahead of the WAL, and no other voter has the rest. Verifies the state, and keeps a copy of the WAL. At start.
+     * Verifies the state and saves a copy of the WAL. Called at startup if the state is ahead of the WAL, and there is
+     * no other voter to recover from.
      *
-     * @return false if it cannot do so, in which case the WAL must not be replaced
+     * @return false if that is not possible, in which case the WAL must not be replaced
      */
     default boolean prepareToOutrunWal() throws IOException {
         return false;
     }
 
     /**
-     * The members as of the last applied entry; {@link Membership#EMPTY} before the first. Called at start, and after each
-     * batch with an {@link EntryType#CONFIG} entry: what it returns then is what consensus goes by from there on.
+     * Returns the membership as of the last applied entry, or {@link Membership#EMPTY} before the first. Called at
+     * startup, after a snapshot, and after each batch with an {@link EntryType#CONFIG} entry. Raft adopts the result.
      */
     Membership membership();
 
     /**
-     * Applies the first of the entries, as many as there is room for: ascending, without gaps, each exactly once since
-     * {@link #applied}. The attachments' proposals are completed before this returns. It must not wait for room: it is
-     * called again with the rest, after a millisecond if nothing was applied. {@link EntryType#NORMAL} entries without
-     * payload occur and count towards the applied index.
+     * Applies as many of the leading entries as there is room for, and completes their attached proposals. Entries
+     * arrive in order, without gaps, starting after {@link #applied}, and each is applied once. Must not wait for room:
+     * the rest is passed again, after a millisecond if nothing was applied. Empty {@link EntryType#NORMAL} entries also
+     * advance the applied index. Any exception halts the member.
      *
-     * <p>Anything thrown halts the member.
-     *
-     * @return how many were applied
+     * @return the number of entries applied
      */
     int apply(List<CommittedEntry> batch);
 
-    /** Whether there is no room because what the state is kept in has refused to take more, rather than being slow. */
+    /** Returns whether {@link #apply} has no room because the backend refuses writes, rather than being slow. */
     default boolean isRefused() {
         return false;
     }
 
-    /**
-     * Everything that was in the log when the node started has been applied. Called once, on the apply loop, unless there
-     * was nothing.
-     */
+    /** Called once, on the apply loop, when the startup replay of the WAL ends. Skipped if nothing was replayed. */
     default void replayed() {}
 
     /**
-     * Up to which entry a crash of the machine cannot lose the effects any more: the log may drop what is below. Cheap:
-     * called after every batch.
+     * Returns the index of the last entry whose effects survive a machine crash. The WAL may drop earlier entries.
+     * Called after every batch, so it must be cheap.
      */
     long durableIndex();
 
     /**
-     * This member's WAL has fsynced the committed entries up to this one. Later ones may be applied, but their effects must not
-     * reach the disk: a crash would leave the state ahead of the WAL. Called on the raft loop.
+     * Reports that the WAL has fsynced the committed entries up to {@code index}. Later entries may be applied, but
+     * their effects must not reach the disk, or a crash would leave the state ahead of the WAL. Called on the Raft
+     * loop.
      */
     default void walDurable(long index) {}
 
     /**
-     * Does a bounded piece of work that is not in the log: a step of a compaction, handing rows to the engine. Called
-     * after every batch and whenever the time it asked for has passed, never while a batch is applied. Entries wait
-     * meanwhile, so a piece is about a millisecond.
+     * Does a bounded piece of housekeeping, such as a compaction step or handing rows to the backend. Called after
+     * every batch and when the requested delay has passed, never during a batch. Entries wait meanwhile, so a call
+     * should take about a millisecond. Any exception halts the member.
      *
-     * <p>Anything thrown halts the member.
-     *
-     * @return after how many nanoseconds to call it again even if nothing is applied; 0 if there is more to do now
+     * @return the nanoseconds until the next call is due even if nothing is applied; 0 if there is more to do now
      */
     default long maintain() {
         return Long.MAX_VALUE;
     }
 
     /**
-     * Takes the place of everything so far: the state becomes the snapshot's that was announced with a
-     * {@code Message.SnapshotReady} of this index and term. From then on {@link #applied} is that, and the
-     * entry after it is the next to be applied. Called on the apply loop, between batches; the log is reset after it has
-     * returned, and a crash at any point is put in order at the next start.
-     *
-     * <p>Anything thrown halts the member.
+     * Replaces the whole state with the snapshot that a {@code Message.SnapshotReady} announced with this index and
+     * term. Applying continues with the entry after that position. Called on the apply loop, between batches. The WAL
+     * is reset after this returns, and the next startup recovers from a crash at any point. Any exception halts the
+     * member.
      */
     default void install(long index, long term) {
         throw new UnsupportedOperationException("this state takes no snapshot");
@@ -145,53 +138,45 @@ public interface StateMachine {
             return entry.type();
         }
 
-        /**
-         * The change, in an entry of type {@link EntryType#CONFIG}: what was proposed, or what the cluster was founded
-         * with.
-         */
+        /** Returns the encoded membership change of an {@link EntryType#CONFIG} entry. */
         public byte[] change() {
             return ProposalGroup.changeIn(entry.data());
         }
 
         /**
-         * Visits the commands of an entry of type {@link EntryType#NORMAL} in their order; there may be none.
+         * Visits the commands of an {@link EntryType#NORMAL} entry in order; there may be none.
          *
-         * @throws IllegalArgumentException if the data is not whole
+         * @throws IllegalArgumentException if the data is truncated or has an unknown format
          */
         public void forEachCommand(CommandVisitor visitor) {
             ProposalGroup.forEachCommand(entry.data(), visitor);
         }
 
-        /** Takes one command out of an entry. */
         @FunctionalInterface
         public interface CommandVisitor {
-            /** The command is {@code length} bytes of {@code data} from {@code offset} on, which must not be changed. */
+            /** Receives one encoded command as a slice of {@code data}, which must not be modified. */
             void visit(byte[] data, int offset, int length);
         }
 
-        /** A random number that the proposing process drew at its start; 0 in an entry without commands. */
+        /** Returns the random number that the proposing process drew at startup; 0 if there is no proposer. */
         public long nonce() {
             return ProposalGroup.incarnationIn(entry.data());
         }
 
-        /** How much the entry carries. */
         public int sizeBytes() {
             return entry.sizeBytes();
         }
 
         /**
-         * The proposals that this entry was made of, in the same order, if they were made on this member, led by it or
-         * not, and still wait: the entry need not be parsed then. In an entry of type {@link EntryType#CONFIG} it is
-         * one. The state machine completes each of them.
+         * Returns this entry's proposals, in order, if they were made on this member (leader or not) and are still
+         * waiting; otherwise null. They spare the state machine from parsing the entry, and it must complete each of
+         * them. An {@link EntryType#CONFIG} entry has at most one.
          */
         public @Nullable List<Proposal> attachment() {
             return attachment;
         }
 
-        /**
-         * Nobody waits for it any more: ends its proposals, whose outcome they will not hear of. Returns how many those
-         * were.
-         */
+        /** Fails and detaches the entry's waiting proposals, and returns how many there were. */
         int abandon(EtcdError error) {
             List<Proposal> abandoned = attachment;
             attachment = null;

@@ -4,10 +4,9 @@ import io.garboard.core.error.EtcdError;
 import io.garboard.core.raft.Membership;
 
 /**
- * Which of etcd's errors a proposal gets that has waited too long. Any thread: it goes by what the raft loop has published
- * in {@link NodeState}.
+ * Chooses etcd's error for a proposal that has timed out. Thread-safe: it uses the published {@link NodeState}.
  *
- * <p>Source of the rules: etcd's {@code server/etcdserver/server.go}, parseProposeCtxErr.
+ * <p>Source: {@code parseProposeCtxErr} in etcd's {@code server/etcdserver/server.go}.
  */
 final class TimeoutCause {
 
@@ -21,9 +20,9 @@ final class TimeoutCause {
         this.transport = transport;
     }
 
-    /** For a proposal that was made {@code waitedNanos} ago; {@code nowNanos} by the node's clock. */
+    /** Returns the error for a proposal made {@code waitedNanos} before {@code nowNanos}, by the node's clock. */
     EtcdError of(long waitedNanos, long nowNanos) {
-        // Written in the other order.
+        // Read the leadership before its election time, since the Raft loop writes them in the opposite order.
         long leaderId = state.leadership.leaderId();
         long sinceElectionNanos = nowNanos - state.leaderElectedNanos;
         boolean betweenLeaders =
@@ -40,7 +39,7 @@ final class TimeoutCause {
         return connected ? EtcdError.TIMEOUT : EtcdError.TIMEOUT_CONNECTION_LOST;
     }
 
-    /** For a proposal that no leader was ever asked to take: without one, etcd tells the bare deadline. */
+    /** Returns the error for a proposal that never left the queue. Without a leader, etcd gives DEADLINE_EXCEEDED. */
     EtcdError ofUnsent(long waitedNanos, long nowNanos) {
         return state.leadership.leaderId() == 0 ? EtcdError.DEADLINE_EXCEEDED : of(waitedNanos, nowNanos);
     }

@@ -12,17 +12,17 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Transfers the leadership when an operator asks for it, and before a stop. {@link #request} is for any thread, the
- * rest is confined to the raft loop.
+ * Transfers leadership on request, and before a shutdown. {@link #request} and the methods marked so are thread-safe;
+ * everything else is confined to the Raft loop.
  */
 final class TransferRequests {
 
-    /** In place of a member's id, which is never 0: whoever can take over soonest. */
+    /** A transfer target that means the voter that can take over soonest. No member has id 0. */
     static final long MOST_ADVANCED = 0;
 
     private static final int REQUESTS = 16;
 
-    /** The core gives a transfer up after one election timeout; the election may take another. */
+    /** The transfer timeout, in election timeouts: the core aborts after one, and the election may take another. */
     private static final int TIMEOUT_ELECTIONS = 2;
 
     private record Request(long toMemberId, TransferCallback callback) {}
@@ -35,14 +35,14 @@ final class TransferRequests {
     private final List<Pending> pending = new ArrayList<>();
     private long ticks;
 
-    /** 0 if nobody. */
+    /** The id of the better-connected voter to offer leadership to; 0 if there is no such request. */
     private final AtomicLong preferred = new AtomicLong();
 
-    /** Likewise. */
+    /** The id of the voter in whose favour to step down; 0 if there is no such request. */
     private final AtomicLong heir = new AtomicLong();
 
     private volatile List<Long> excluded = List.of();
-    /** 0 until a stop has begun. */
+    /** The tick at which a shutdown stops waiting for its leadership transfer; 0 until the shutdown begins. */
     private long stopDeadlineTick;
 
     TransferRequests(NodeConfig config, RaftCore core) {
@@ -57,17 +57,20 @@ final class TransferRequests {
         }
     }
 
-    /** Any thread. */
+    /** Asks to offer leadership to a better-connected voter. Thread-safe. */
     void prefer(long memberId) {
         preferred.set(memberId);
     }
 
-    /** Any thread. */
+    /** Asks to step down in favour of the given voter. Thread-safe. */
     void resignTo(long memberId) {
         heir.set(memberId);
     }
 
-    /** Any thread. Takes effect with the next step. */
+    /**
+     * Sets the voters that this leader must not choose when it gives up leadership because of its own disk. Takes
+     * effect in the Raft loop's next step. Thread-safe.
+     */
     void exclude(List<Long> memberIds) {
         excluded = memberIds;
     }
@@ -108,7 +111,7 @@ final class TransferRequests {
         }
     }
 
-    /** Tells those whose transfer is done. Called whenever the leader may be another one. */
+    /** Notifies the callbacks of transfers that have succeeded. Call whenever the leader may have changed. */
     void complete() {
         if (pending.isEmpty()) {
             return;
@@ -137,9 +140,8 @@ final class TransferRequests {
     }
 
     /**
-     * Whether a stop may go on. The first time it is asked, a leader begins to transfer the leadership, so that the
-     * others need not wait for an election timeout; from then on, whether another member leads or that much time has
-     * passed.
+     * Returns whether a shutdown may proceed. On a leader, the first call starts a leadership transfer, which spares
+     * the others an election timeout. Later calls return true once another member leads or that timeout has passed.
      */
     boolean isSettledForStop() {
         if (stopDeadlineTick == 0) {
@@ -151,10 +153,9 @@ final class TransferRequests {
     }
 
     /**
-     * Begins to transfer the leadership to the voter that can take over soonest: it was heard from lately and has most
-     * of the log.
+     * Starts a leadership transfer, preferring a recently active voter, and then the one with the longest log.
      *
-     * @return whether there is one, and this member leads
+     * @return false if there is no other voter, or this member is not the leader
      */
     private boolean transferToMostAdvanced() {
         return core.progress().stream()

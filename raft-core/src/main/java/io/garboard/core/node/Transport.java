@@ -3,23 +3,20 @@ package io.garboard.core.node;
 import io.garboard.core.raft.Message;
 import java.util.List;
 
-/** The way to the other members. */
+/** Sends Raft messages to the other members. */
 @FunctionalInterface
 public interface Transport {
 
-    /** For a member that is alone. */
+    /** A transport that drops every message, for a member without peers. */
     Transport NONE = messages -> {};
 
     /**
-     * Sends each message to the member it names, if it can: it may drop any, but keeps those to one member in order as far
-     * as it can. Called on the raft loop, so it must not block.
+     * Sends each message to its recipient. Messages may be dropped, and their order per recipient is best effort.
+     * Called on the Raft loop, so it must not block.
      */
     void send(List<Message> messages);
 
-    /**
-     * Since when messages get through to the member, by the clock of the node's environment; 0 if they do not now. Any
-     * thread.
-     */
+    /** Returns since when the member has been reachable, by the node's clock; 0 if it is not. Thread-safe. */
     default long activeSinceNanos(long memberId) {
         return 0;
     }

@@ -16,22 +16,21 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the core's entries and hard state durable, and holds back the messages that vouch for them.
+ * Writes the Raft core's entries and hard state to the WAL, and holds back the messages that depend on them until they
+ * are durable. Confined to the Raft loop.
  *
- * <p>Where there are other voters, the fsync runs on a thread of its own, so that the raft loop goes on (the thesis, section
- * 10.2.1). One fsync runs at a time. Nothing is written meanwhile: what comes is gathered into the next batch.
- *
- * <p>Confined to the raft loop.
+ * <p>With several voters, the fsync runs on its own thread so that the Raft loop can continue (Ongaro's Raft thesis,
+ * section 10.2.1). One fsync runs at a time, and nothing is written meanwhile: new entries join the next batch.
  */
 final class WalWriter {
 
-    /** Further messages are dropped, as the network may drop them. */
+    /** The most messages held back for one fsync. Further ones are dropped, since Raft tolerates message loss. */
     private static final int HELD_MESSAGES_MAX = 1024;
 
     private static final long QUEUED_BYTES_MAX = HeapShare.of(64L << 20);
     private static final int ENTRY_OVERHEAD_BYTES = 64;
 
-    /** What one fsync covers. */
+    /** The entries that one fsync covers, and the messages to send after it. */
     private static final class Batch {
         final List<Entry> entries = new ArrayList<>();
         final List<Message> messages = new ArrayList<>();
@@ -78,10 +77,10 @@ final class WalWriter {
     private long fsyncBeganNanos;
     private long averageNanos;
 
-    /** A hard state that is not in the WAL: it goes with the next batch, or on the next tick if none comes. */
+    /** A hard state not yet in the WAL. It is written with the next batch, or else on the next tick. */
     private @Nullable HardState unsaved;
 
-    /** @param fsyncDone has the raft loop call {@link #takeOutcome}; run by the thread that fsynced */
+    /** @param fsyncDone run on the fsync thread; must make the Raft loop call {@link #takeOutcome} */
     WalWriter(WriteAheadLog log, RaftCore core, NodeState state, NodeEnvironment environment, Runnable fsyncDone) {
         this.log = log;
         this.core = core;
@@ -92,7 +91,7 @@ final class WalWriter {
         this.clock = environment.clock();
     }
 
-    /** Sends what may leave now, and begins to write the rest. */
+    /** Sends the messages that need not wait for an fsync, and starts writing the entries and hard state. */
     void process(Ready ready) throws IOException {
         if (ready.hardState() != null) {
             unsaved = ready.hardState();
@@ -138,7 +137,7 @@ final class WalWriter {
         Batch batch = queued;
         if (batch != null && syncing == null) {
             queued = null;
-            // A sole voter has nothing to do until its own fsync returns.
+            // A sole voter fsyncs on the Raft loop, since it has nothing else to do until the fsync returns.
             boolean inline = core.membership().voters().size() == 1 || !log.syncs();
             state.fsyncs.begin(clock.getAsLong());
             log.append(batch.entries, unsaved, inline);
@@ -173,7 +172,7 @@ final class WalWriter {
         return syncing != null && syncing.done;
     }
 
-    /** Ends an fsync that has returned. Only while every entry of the core has been {@link #process processed}. */
+    /** Handles a completed fsync. Call only when all of the core's entries have been passed to {@link #process}. */
     void takeOutcome() throws IOException {
         Batch batch = syncing;
         if (batch == null || !batch.done) {
@@ -194,7 +193,7 @@ final class WalWriter {
         long index = log.lastIndex();
         state.lastIndex = index;
         if (queued != null && !queued.entries.isEmpty()) {
-            // Entries that are about to be overwritten do not count, even if equal ones take their place.
+            // Do not report entries as durable if they are about to be overwritten, even by identical ones.
             index = Math.min(index, queued.entries.get(0).index() - 1);
         }
         core.persisted(index, log.term(index));
@@ -206,7 +205,7 @@ final class WalWriter {
         return syncing == null;
     }
 
-    /** Whether a new term or vote is not on disk yet. */
+    /** Returns whether messages are held back because a new term or vote is not durable yet. */
     boolean holdsMessages() {
         return holdingBatch() != null;
     }
@@ -222,7 +221,10 @@ final class WalWriter {
         saveCommit();
     }
 
-    /** So that damage to what was committed last is found at open even if nothing was written after it. */
+    /**
+     * Writes the latest commit index to an idle WAL, without an fsync. Startup can then detect corruption of the last
+     * committed entries, even if no entry was written after them.
+     */
     void saveCommit() throws IOException {
         if (unsaved != null && isIdle()) {
             log.append(List.of(), unsaved, false);
@@ -230,7 +232,7 @@ final class WalWriter {
         }
     }
 
-    /** Waits for an fsync that is still running. After the raft loop has ended, and not on it. */
+    /** Waits for a running fsync. Call from outside the Raft loop, after it has ended. */
     void close() {
         fsyncs.close(Long.MAX_VALUE);
     }

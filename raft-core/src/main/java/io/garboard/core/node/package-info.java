@@ -1,9 +1,9 @@
 /**
- * What one member of a Raft group runs: the raft loop (consensus and log) and the apply loop (state machine), the queues
- * between them and the barriers that readers wait at.
+ * The runtime of one Raft member: the Raft loop (consensus and WAL), the apply loop (state machine), the queues between
+ * them, and read index handling.
  *
- * <p>Starting points: {@link io.garboard.core.node.Node} for callers, {@link io.garboard.core.node.StateMachine} and
- * {@link io.garboard.core.node.Proposal} for what it drives.
+ * <p>Callers start at {@link io.garboard.core.node.Node}, and implement {@link io.garboard.core.node.StateMachine} and
+ * {@link io.garboard.core.node.Proposal}.
  */
 @NullMarked
 package io.garboard.core.node;

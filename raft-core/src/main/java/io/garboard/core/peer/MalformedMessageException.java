@@ -1,6 +1,6 @@
 package io.garboard.core.peer;
 
-/** Bytes that are no message of this version. The sender is not to be trusted any further on this connection. */
+/** Thrown if bytes are not a valid message of this protocol version. The connection can no longer be trusted. */
 public final class MalformedMessageException extends Exception {
 
     private static final long serialVersionUID = 1;

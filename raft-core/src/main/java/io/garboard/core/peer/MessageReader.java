@@ -19,14 +19,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Reads what {@link MessageWriter} wrote. Trusts nothing: no field may reach beyond the message or ask for more memory than
- * the message has bytes. Entries' data is copied once, from the source to the entry. Confined to one thread.
+ * Decodes the messages that {@link MessageWriter} encodes. The input is untrusted: no field may extend beyond the
+ * message, or request more memory than the message's size. Entry data is copied once. Confined to one thread.
  */
 public final class MessageReader {
 
     /**
-     * Where the bytes of one message are read from, in big-endian order. The network implements it over its own buffers, so
-     * that nothing is copied on the way. Reading beyond {@link #remaining} is the reader's bug.
+     * The bytes of one message, in big-endian order. The network implements this over its own buffers, to avoid a copy.
+     * Callers must not read beyond {@link #remaining}.
      */
     public interface Source {
 
@@ -42,22 +42,22 @@ public final class MessageReader {
         void readBytes(byte[] target);
     }
 
-    /** Of an entry without data: term, type, length. */
+    /** The encoded size of an entry without data: its term, type and length. */
     private static final int ENTRY_MIN_BYTES = Long.BYTES + 1 + Integer.BYTES;
 
     private final long from;
     private final long to;
 
-    /** @param from the sender that the connection belongs to, which no message can forge */
+    /** Creates a reader for one connection. The sender's ID comes from the connection, so no message can forge it. */
     public MessageReader(long from, long to) {
         this.from = from;
         this.to = to;
     }
 
     /**
-     * Reads one message, which must be all that the source has.
+     * Reads one message.
      *
-     * @throws MalformedMessageException if it is not
+     * @throws MalformedMessageException unless the source holds exactly one valid message
      */
     public Message read(Source source) throws MalformedMessageException {
         try {
@@ -116,7 +116,7 @@ public final class MessageReader {
         return new AppendRequest(from, to, term, previousIndex, previousTerm, entries, commitIndex);
     }
 
-    /** Reads fields and never beyond the end. */
+    /** Reads the fields of a message, with bounds checks. */
     private record Fields(Source source) {
 
         private void need(int sizeBytes) throws MalformedMessageException {
@@ -144,7 +144,7 @@ public final class MessageReader {
             return source.readLong();
         }
 
-        /** A term or an index. */
+        /** Reads a term or an index, which must not be negative. */
         long number() throws MalformedMessageException {
             long value = anyLong();
             if (value < 0) {
@@ -153,7 +153,7 @@ public final class MessageReader {
             return value;
         }
 
-        /** A number of things of which each takes so many bytes at least. */
+        /** Reads an element count, and checks that the remaining bytes can hold that many elements. */
         int count(int minBytesEach) throws MalformedMessageException {
             need(Integer.BYTES);
             int count = source.readInt();

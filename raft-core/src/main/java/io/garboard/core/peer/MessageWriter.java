@@ -19,16 +19,15 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes messages of Raft as bytes, big-endian: their kind, their term, then the fields of their own. Sender and
- * receiver are left out, since the stream knows them. Entries' data is copied once, from the entry to the buffer.
- * Confined to one thread.
+ * Encodes Raft messages, big-endian: the kind, the term, then the remaining fields. Sender and receiver are omitted,
+ * since the stream identifies them. Entry data is copied once. Confined to one thread.
  */
 public final class MessageWriter {
 
-    /** Members agree on a version before the first message; a change of any field needs a new one. */
+    /** The wire format's version, which members agree on before the first message. Raise it if any field changes. */
     public static final int VERSION = 2;
 
-    // The first byte of a message. Numbers are never reused; 0 is left to the network.
+    // The first byte of a message is its kind. Numbers are never reused; 0 is reserved for the transport.
 
     static final int VOTE_REQUEST = 1;
     static final int VOTE_RESPONSE = 2;
@@ -45,19 +44,19 @@ public final class MessageWriter {
 
     private final Fields fields = new Fields();
 
-    /** How many bytes the message takes. */
+    /** Returns the encoded size of the message. */
     public int sizeBytes(Message message) {
         return fields.put(message, null);
     }
 
-    /** Puts exactly {@link #sizeBytes} bytes. */
+    /** Writes exactly {@link #sizeBytes} bytes to {@code target}. */
     public void write(Message message, ByteBuffer target) {
         fields.put(message, target);
     }
 
     /**
-     * Counts the bytes of a message's fields, and puts them into a buffer if there is one. A kind that is missing here
-     * does not compile.
+     * Counts the bytes of a message's fields, and writes them to a buffer if there is one. As a
+     * {@link Message.Handler}, it fails to compile if a message kind is missing.
      */
     private static final class Fields implements Message.Handler {
 
@@ -126,7 +125,7 @@ public final class MessageWriter {
             putFlag(response.granted());
         }
 
-        /** Entries follow each other without gaps, so only the first one's place is said. */
+        /** Omits the entries' indexes, which follow from {@code previousIndex} because entries are consecutive. */
         @Override
         public void on(AppendRequest request) {
             putHeader(APPEND_REQUEST, request.term());

@@ -3,9 +3,9 @@ package io.garboard.core.peer;
 import java.util.List;
 
 /**
- * A member and where it is reached.
+ * A member's ID and peer URLs.
  *
- * @param peerUrls tried one after another; at least one
+ * @param peerUrls the URLs to try, in order; at least one
  */
 public record PeerAddress(long memberId, List<String> peerUrls) {
 

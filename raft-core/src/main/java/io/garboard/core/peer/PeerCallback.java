@@ -2,12 +2,12 @@ package io.garboard.core.peer;
 
 import io.garboard.core.peer.wire.PeerResponse;
 
-/** Takes the one outcome of a call: one of the methods is called, once, on any thread. Must not block or throw. */
+/** Receives a peer call's outcome. Exactly one method is called, once, on any thread. Must not block or throw. */
 public interface PeerCallback {
 
-    /** The answer; it may carry an error that the asked member gave. */
+    /** Called with the peer's response, which may carry an error. */
     void answer(PeerResponse response);
 
-    /** There is no answer. */
+    /** Called if the request got no response. */
     void fail(PeerFailure failure);
 }

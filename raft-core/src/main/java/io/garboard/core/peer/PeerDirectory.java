@@ -5,15 +5,14 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Asks running members about their cluster before this member knows its own id: how a joining member begins. */
+/** Queries running members about their cluster. A joining member does this before it knows its own ID. */
 public interface PeerDirectory {
 
     /**
-     * What one member says of its cluster.
+     * One member's description of its cluster.
      *
-     * @param clusterId the cluster's id
-     * @param members all of them, as applied by the member that was asked
-     * @param progress null if that member has no history, or runs an earlier release
+     * @param members all members, as applied by the responding member
+     * @param progress null if that member has never had an entry from an elected leader, or runs an earlier release
      */
     record RemoteCluster(
             long clusterId,
@@ -29,7 +28,7 @@ public interface PeerDirectory {
         }
     }
 
-    /** The peer answered, but is no Garboard member. */
+    /** Thrown if the peer responded, but is not a Garboard member. */
     class IncompatiblePeerException extends IOException {
         private static final long serialVersionUID = 1L;
 
@@ -39,9 +38,9 @@ public interface PeerDirectory {
     }
 
     /**
-     * Asks the members behind these URLs one after another until one answers. Blocks.
+     * Queries the URLs in order, and returns the first response. Blocks.
      *
-     * @throws IOException if none answered; the message says what each said
+     * @throws IOException if no member responded; the message has the error for each URL
      */
     RemoteCluster ask(List<String> peerUrls, long timeoutMillisEach) throws IOException;
 }

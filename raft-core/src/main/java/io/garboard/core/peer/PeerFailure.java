@@ -1,14 +1,13 @@
 package io.garboard.core.peer;
 
-/** Why a call has no answer. */
+/** The reason why a call to a peer got no response. */
 public enum PeerFailure {
-    /** It never left: the member is not known, not connected, or too much waits for it already. */
+    /** The request was never sent: the peer is unknown, is not connected, or has too much queued already. */
     UNREACHABLE(true),
-    /** The other side refused it before looking at it: another cluster, another member, or not ready yet. */
+    /** The peer refused the request unread: it is in another cluster, has another member ID, or is not ready. */
     REFUSED(true),
-    /** No answer in time. */
     TIMEOUT(false),
-    /** The connection broke after it had left. */
+    /** The connection broke after the request was sent. */
     CONNECTION_LOST(false);
 
     private final boolean notExecuted;
@@ -17,7 +16,7 @@ public enum PeerFailure {
         this.notExecuted = notExecuted;
     }
 
-    /** Whether the other member has certainly not acted on it; otherwise it may have or not. */
+    /** Returns true if the peer has certainly not executed the request, and false if that is unknown. */
     public boolean isNotExecuted() {
         return notExecuted;
     }

@@ -9,107 +9,109 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What comes in from the other members. Called from any thread, from several at once; no method may block or throw, unless
- * it says so.
+ * Handles messages, requests and connection events from other members. Methods are called concurrently from any thread,
+ * and must not block or throw unless documented otherwise.
  */
 public interface PeerHandler {
 
-    /** A message from another member of the same cluster, addressed to this one. Those of one sender come in order. */
+    /** Receives a Raft message from another member of this cluster. Each sender's messages arrive in order. */
     void receive(Message message);
 
     /**
-     * The connection to the member broke, or a message to it was dropped: the leader must not count on what it sent
-     * last. Called once for each break and each burst of dropped messages, not for each message.
+     * Reports that the connection to the member broke, or a message to it was dropped, so recent messages may be lost.
+     * Called once for each disconnect and each burst of dropped messages, not for each message.
      */
     void unreachable(long memberId);
 
-    /** A connection to the member closed and a new one was refused, so its process has probably ended. */
+    /** Reports that the member's connection closed and a new one was refused, so its process has probably exited. */
     default void exited(long memberId) {}
 
     /**
-     * This message was not sent and never will be, so the receiver has certainly not seen it. A message of which nothing is
-     * heard may have arrived or not.
+     * Reports that the message was not sent and never will be. A message that is not reported here may still be lost.
      *
-     * <p>May be called from within {@link PeerNetwork#send}, thus on the raft loop.
+     * <p>May be called from within {@link PeerNetwork#send}, and thus on the Raft loop.
      */
     default void notSent(Message message) {}
 
     /**
-     * Another member of the same cluster has connected and says where it is reached. It may have joined while this member
-     * was away, which then has no other way to answer it.
+     * Reports that another member of this cluster has connected and announced its peer URLs. If it joined while this
+     * member was down, these URLs are the only way to respond to it.
      *
-     * @param caller whose addresses are not verified
+     * @param caller the connecting member; its URLs are not verified
      */
     default void introduced(PeerAddress caller) {}
 
-    /** Another member asks something. The callback must be called exactly once, from any thread. */
+    /** Handles a request from another member. The callback must be called exactly once, from any thread. */
     void called(long fromMemberId, PeerRequest request, PeerCallback callback);
 
     /**
-     * Another member offers a snapshot. Called on a thread that may block for the disk.
+     * Handles another member's offer of a snapshot. May block on disk I/O.
      *
-     * @return takes it; null if it is not wanted (another one is being received, or this one is behind what is here)
+     * @return the receiver, or null to decline, as when the snapshot is stale or another is being received
      */
     @Nullable
     SnapshotReceiver snapshotOffered(long fromMemberId, SnapshotHeader header);
 
-    /** Whether this id belonged to the cluster and was removed: such a member is turned away and told so. */
+    /** Returns whether the member was removed from the cluster. Such a member is rejected, and told why. */
     boolean isRemoved(long memberId);
 
-    /** Whether a forced new cluster has removed it. It is turned away, but not told to stop: it may still have a quorum. */
+    /**
+     * Returns whether {@code --force-new-cluster} removed the member. Such a member is rejected, but not told to stop,
+     * since it may still have a quorum.
+     */
     default boolean isForcedOut(long memberId) {
         return false;
     }
 
     /**
-     * Another member says that this one was removed from the cluster: time to stop for good. (etcd: "the member has been
-     * permanently removed from the cluster".) May be called more than once.
+     * Called, possibly repeatedly, when a peer reports that this member was removed. This member must stop permanently
+     * (etcd: "the member has been permanently removed from the cluster").
      */
     void removed(long byMemberId);
 
     /**
-     * Whether this member holds more than what its cluster was founded with. One that does not is either new or has lost
-     * its data; it tells the others, who know which.
+     * Returns whether this member's log has ever had an entry from an elected leader. If not, the member is either new
+     * or has lost its data. It reports that to its peers, which know whether it has run before.
      */
     boolean hasHistory();
 
-    /** Whether this member knows that the other one has run before, so that it must have history. */
+    /** Returns whether the given member is known to have run before, and so must have data. */
     boolean isStarted(long memberId);
 
     /**
-     * Another member says that this one, which has no history, has run before: its data is gone, and with it what it voted
-     * for and acknowledged. It must stop before it votes again. May be called more than once.
+     * Called, possibly repeatedly, when a peer reports that this apparently new member has run before. The member has
+     * lost its data, including its votes and acknowledged entries, and must stop before it votes again.
      */
     void lostHistory(long byMemberId);
 
     /**
-     * A process with a trusted certificate has called this address as that of a member of its cluster, whichever that is. May block
-     * for the disk, once.
+     * Reports that a process with a trusted certificate has connected, expecting a member of its own cluster, which may
+     * be another cluster than this one. May block on disk I/O, once.
      *
-     * @param authority the host and port that it has dialled
-     * @param missed what {@link #misses} says at the caller
+     * @param authority the host and port that the caller dialed
+     * @param missed the caller's result of {@link #misses} for the member that it expects here
      */
     default void calledAsMember(String authority, boolean missed) {}
 
-    /** Whether this member's cluster has a leader, and the other one has run in it. */
+    /** Returns whether this member's cluster has a leader, and the given member has run in that cluster before. */
     default boolean misses(long memberId) {
         return false;
     }
 
-    /** A waiting member with a trusted certificate asks to be added at these peer URLs, which are sorted. */
+    /** Reports that a process with a trusted certificate is waiting to join with these sorted peer URLs. */
     default void joinRequested(List<String> peerUrls) {}
 
-    /** For a member that waits on etcd's data. The network adds the ids. */
+    /** Returns the status for a peer that waits to import etcd's data. The network adds cluster and member IDs. */
     default ManagedStatus.Builder importStatus() {
         return ManagedStatus.newBuilder();
     }
 
-    /** Where this member's history began. Members whose origins conflict exchange no messages. */
+    /** Returns the bootstrap or restore that the data comes from. Members of different origins refuse each other. */
     default HistoryOrigin origin() {
         return HistoryOrigin.UNKNOWN;
     }
 
-    /** For {@code GET /members} on the peer port; null without {@link #hasHistory}. */
+    /** Returns the Raft progress for {@code GET /members} on the peer port; null unless {@link #hasHistory}. */
     default @Nullable PeerProgress progress() {
         return null;
     }
@@ -117,7 +119,7 @@ public interface PeerHandler {
     /** The members as applied so far, for {@code GET /members} on the peer port. */
     List<ClusterMember> clusterMembers();
 
-    /** What the members have agreed on, for {@code GET /version} on the peer port; empty until they have. */
+    /** Returns the cluster version for {@code GET /version} on the peer port; empty until the members agree on it. */
     default String clusterVersion() {
         return "";
     }

@@ -9,14 +9,14 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A member's way to the others: messages of Raft, requests with an answer, and snapshots.
+ * The transport between members, for Raft messages, requests with a response, and snapshots.
  *
- * <p>Every method but {@link #start} and {@link #close} may be called from any thread and returns at once. A slow or dead
- * member costs the others nothing: what waits for it is bounded, and what does not fit is dropped.
+ * <p>All methods except {@link #start} and {@link #close} are thread-safe and do not block. A slow or dead peer does
+ * not affect the others: its queue is bounded, and any excess is dropped.
  */
 public interface PeerNetwork extends Transport, AutoCloseable {
 
-    /** For a member that is alone: nobody is reached, nobody calls. */
+    /** A network without peers, for a single member. It drops messages and fails every call. */
     PeerNetwork NONE = new PeerNetwork() {
         @Override
         public void send(List<Message> messages) {}
@@ -46,7 +46,7 @@ public interface PeerNetwork extends Transport, AutoCloseable {
         public void close() {}
     };
 
-    /** Asks members directly. Usable before {@link #start}. */
+    /** Returns a client that queries members by URL. Usable before {@link #start}. */
     default PeerDirectory directory() {
         return (peerUrls, timeoutMillisEach) -> {
             throw new IOException("there is no peer network");
@@ -54,53 +54,52 @@ public interface PeerNetwork extends Transport, AutoCloseable {
     }
 
     /**
-     * Opens the listeners. What comes in goes to the handler from now on, and may do so before this returns.
+     * Opens the listeners and passes inbound traffic to the handler, possibly before this method returns.
      *
-     * @throws IOException if an address cannot be listened on
+     * @throws IOException if an address cannot be bound
      */
     void start(PeerHandler handler) throws IOException;
 
     /**
-     * Goes by these from now on: connections to members that are new are opened, those to members that are gone are
-     * closed, and an address that changed is used from the next connection on.
+     * Replaces the set of peers. Connects to new members, and disconnects from removed ones. A changed address takes
+     * effect with the next connection.
      *
-     * @param others all other members of the cluster; never this one
+     * @param others all members of the cluster except this one
      */
     void members(List<PeerAddress> others);
 
     /**
-     * Asks another member and calls back exactly once, on any thread, maybe before this returns.
-     *
-     * @param timeoutMillis from now on; a call is never repeated by itself
+     * Sends a request to another member, and never retries it. The callback is called exactly once, on any thread,
+     * possibly before this method returns. The timeout starts with this call.
      */
     void call(long memberId, PeerRequest request, long timeoutMillis, PeerCallback callback);
 
     /**
-     * Sends a snapshot, from the byte on that the receiver asks for, in bounded chunks at the receiver's pace. One attempt:
-     * after a failure the caller may send it again, and the receiver goes on where it broke off.
+     * Sends a snapshot in bounded chunks, at the receiver's pace, from the offset that the receiver requests. Does not
+     * retry. If the caller retries, the receiver resumes where the transfer stopped.
      */
     void sendSnapshot(long memberId, SnapshotFile snapshot, SnapshotCallback callback);
 
     /**
-     * Since when messages get through to the member, by {@link System#nanoTime}; 0 if they do not now. (etcd's
-     * {@code ActiveSince}.)
+     * Returns the {@link System#nanoTime} since which the member has been reachable, or 0 if it is unreachable now.
+     * Corresponds to etcd's {@code ActiveSince}.
      */
     @Override
     long activeSinceNanos(long memberId);
 
-    /** Whether the member has lately reported that entries arrive, but slowly. */
+    /** Returns whether the member has recently reported that this member's entries are arriving, but slowly. */
     default boolean isReceivingSlowly(long memberId) {
         return false;
     }
 
-    /** Why the connection to the member is down, or has broken in the last moments. */
+    /** Returns why the connection to the member is down, or why it broke very recently. */
     default Optional<LinkError> linkError(long memberId) {
         return Optional.empty();
     }
 
     /**
-     * Closes connections and listeners and fails what is under way. Nothing comes in any more after it returns.
-     * Idempotent.
+     * Closes connections and listeners, and fails pending operations. The handler is not called after this method
+     * returns. Idempotent.
      */
     @Override
     void close();

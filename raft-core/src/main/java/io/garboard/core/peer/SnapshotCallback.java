@@ -1,11 +1,11 @@
 package io.garboard.core.peer;
 
-/** Takes the one outcome of sending a snapshot. Called on any thread; must not block or throw. */
+/** Receives the outcome of sending a snapshot. Called once, on any thread; must not block or throw. */
 public interface SnapshotCallback {
 
-    /** The receiver has all of it and found it whole. */
+    /** Called when the receiver has the whole snapshot and has verified it. */
     void delivered();
 
-    /** It did not get there. The caller may try again. */
+    /** Called if the snapshot was not delivered. The caller may retry. */
     void failed(String reason);
 }

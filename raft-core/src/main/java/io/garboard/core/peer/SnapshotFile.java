@@ -3,17 +3,15 @@ package io.garboard.core.peer;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** A snapshot on the sender's disk. The file must stay readable until every callback it was sent with was called. */
+/** A snapshot on the sender's disk. The file must stay readable until each transfer has called its callback. */
 public interface SnapshotFile {
 
     SnapshotHeader header();
 
     /**
-     * Reads bytes of the file. Called on a thread that may block, by several senders at once.
+     * Fills {@code target} from the file, up to the end of the file. May block, and may be called concurrently.
      *
-     * @param position from which byte of the file on
-     * @param target filled as far as the file goes
-     * @return how many bytes were read; at least one unless {@code position} is the end
+     * @return the number of bytes read; at least one unless {@code position} is the end of the file
      */
     int read(long position, ByteBuffer target) throws IOException;
 }

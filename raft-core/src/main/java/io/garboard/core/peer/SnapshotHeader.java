@@ -1,12 +1,12 @@
 package io.garboard.core.peer;
 
 /**
- * Says which snapshot is offered, before any of its bytes.
+ * Describes an offered snapshot. Sent before the snapshot's data.
  *
  * @param leaderTerm the sender's term
- * @param index everything up to this entry is in it, with the entry's {@code term}
- * @param fileId told from any other file, even one of the same index: only bytes of the same file fit together
- * @param sizeBytes of the whole file
+ * @param index the last entry that the snapshot includes; {@code term} is that entry's term
+ * @param fileId unique even among files of the same index, since a transfer can resume only with the same file
+ * @param sizeBytes the size of the whole file
  */
 public record SnapshotHeader(long leaderTerm, long index, long term, long fileId, long sizeBytes) {
 

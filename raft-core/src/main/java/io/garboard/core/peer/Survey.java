@@ -12,10 +12,11 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What other members answered in one round, by their sorted peer URLs. The answers are not of one instant.
+ * The result of one round of status requests to other members, keyed by their sorted peer URLs. The responses are from
+ * slightly different times.
  *
- * @param tlsFailed whether one of the errors is that of a TLS handshake, so that a process runs there
- * @param etcds how many of them are how etcd's peer port reacts
+ * @param tlsFailed whether any error is a failed TLS handshake, which shows that a process is listening
+ * @param etcds the number of errors that look like the reaction of an etcd's peer port
  */
 public record Survey(
         Map<List<String>, ManagedStatus> answers, Map<List<String>, String> errors, boolean tlsFailed, int etcds) {
@@ -35,13 +36,13 @@ public record Survey(
         this(answers, errors, tlsFailed, 0);
     }
 
-    /** Null if there was no answer, or one from a member of another name: its DNS record may be stale. */
+    /** Returns the member's status; null if it did not respond, or another member did, as with stale DNS. */
     public @Nullable ManagedStatus of(ManagedMember member) {
         ManagedStatus status = answers.get(member.getPeerUrlsList());
         return status != null && status.getName().equals(member.getName()) ? status : null;
     }
 
-    /** Why {@link #of} is null. */
+    /** Returns a message that explains why {@link #of} is null for the member. */
     public String silence(ManagedMember member) {
         ManagedStatus other = answers.get(member.getPeerUrlsList());
         return member.getName() + " does not answer ("
@@ -55,7 +56,7 @@ public record Survey(
         return answers.values().stream().filter(condition).toList();
     }
 
-    /** Whether others answer with this cluster's data, and are a majority together with the member that asked. */
+    /** Returns whether at least one peer has this cluster's data, and such peers and this member are a majority. */
     public boolean reachesMajority(long clusterId, int majority) {
         int others = where(peer -> hasUsableData(peer) && peer.getClusterId() == clusterId)
                 .size();
@@ -66,7 +67,10 @@ public record Survey(
         return statuses.stream().map(ManagedStatus::getName).distinct().sorted().toList();
     }
 
-    /** The one that has the most data. There must be one. Members that restored different snapshots have the same index. */
+    /**
+     * Returns the status with the most data, from a list that must not be empty. Compares revisions first, because
+     * members that restored different snapshots have the same applied index.
+     */
     public static ManagedStatus newest(List<ManagedStatus> statuses) {
         // Earlier releases report no revision.
         boolean comparable = statuses.stream().allMatch(each -> each.getRevision() > 0 || each.getAppliedIndex() == 0);
@@ -95,12 +99,12 @@ public record Survey(
         return status.getMembersList().stream().anyMatch(member -> member.getId() == memberId);
     }
 
-    /** Whether a running member counts the other among its cluster. */
+    /** Returns whether both have the same cluster ID, and {@code one} lists {@code other} as a member. */
     public static boolean isSameCluster(ManagedStatus one, ManagedStatus other) {
         return one.getClusterId() == other.getClusterId() && lists(one, other.getMemberId());
     }
 
-    /** The member's peer URLs in its own configuration; empty if that does not name it. */
+    /** Returns the member's peer URLs from its own configured member list; empty if the list does not name it. */
     public static List<String> ownUrls(ManagedStatus status) {
         return status.getWantedList().stream()
                 .filter(member -> member.getName().equals(status.getName()))

@@ -1,9 +1,8 @@
 /**
- * How the members of a cluster reach each other: the port that the core sends through, what comes in from it, and the
- * form of Raft's messages on the wire.
+ * Communication between members: the interfaces for sending and receiving, and the wire format of Raft messages.
  *
- * <p>Starting points: {@link io.garboard.core.peer.PeerNetwork} to send, {@link io.garboard.core.peer.PeerHandler} for what
- * comes in. The network itself is somebody else's: the proxy's on real sockets, the tests' in one process.
+ * <p>Start at {@link io.garboard.core.peer.PeerNetwork} for sending and {@link io.garboard.core.peer.PeerHandler} for
+ * receiving. The {@code proxy} module implements the network over sockets, and tests implement it in memory.
  */
 @NullMarked
 package io.garboard.core.peer;

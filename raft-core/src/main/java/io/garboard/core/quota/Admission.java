@@ -9,16 +9,25 @@ import io.garboard.core.service.KubernetesValue;
 import io.garboard.core.service.WriteRefusal.Cause;
 import io.garboard.etcd.rpc.PutRequest;
 
-/** Which writes an exceeded budget refuses. A pure function, and the same for the quota, prefix quotas and the memory limit. */
+/**
+ * Decides which writes are refused while the quota, a prefix quota or the memory limit is exceeded. Stateless.
+ *
+ * <ul>
+ *   <li>Offenders, the groups of keys blamed for the growth, may create no keys, nor update any if blamed for updates.
+ *   <li>Above a ceiling, all creates or all updates are refused, except vital writes such as Lease renewals.
+ *   <li>Outside Kubernetes' prefixes, the quota refuses every put, and a prefix quota every create.
+ *   <li>kube-apiserver's compaction claim is exempt. So are updates of terminating objects, within limits.
+ * </ul>
+ */
 public final class Admission {
 
-    /** Deleting a Pod takes a few updates. More than this is a loop on an object that is stuck. */
+    /** The updates allowed for a terminating object. Deleting a Pod takes a few; more indicate a stuck loop. */
     static final int CLEANUP_UPDATES_MAX = 16;
 
-    /** An API server holds its endpoint with leases of 15 seconds. */
+    /** The longest TTL of a vital lease grant. kube-apiserver registers its endpoint with 15-second leases. */
     private static final long ENDPOINT_TTL_SECONDS_MAX = 20;
 
-    /** The key space at the time of the decision. */
+    /** A view of the key space at the time when a write is checked. */
     public interface Keys {
         boolean exists(ByteString key);
 
@@ -27,7 +36,10 @@ public final class Admission {
 
     private Admission() {}
 
-    /** Whether the command does nothing but keep a control plane alive: a heartbeat, an API server's lease or its claim to a compaction. */
+    /**
+     * Returns whether the command has only vital writes, which keep a control plane alive: a Lease or endpoint write, a
+     * short lease grant, or kube-apiserver's compaction claim.
+     */
     public static boolean isHeartbeat(Command command, KubernetesPrefixes kubernetes) {
         if (command.hasLeaseGrant()) {
             return command.getLeaseGrant().getTTL() <= ENDPOINT_TTL_SECONDS_MAX;
@@ -36,7 +48,7 @@ public final class Admission {
                 && Writes.anyPut(command, (put, guarded) -> true);
     }
 
-    /** Whose heartbeat it is; empty for a lease grant or a claim to a compaction. */
+    /** Returns the control plane whose keys the command puts; empty for a lease grant or a compaction claim. */
     public static String controlPlaneOf(Command command, KubernetesPrefixes kubernetes) {
         String[] first = {""};
         var unused = Writes.anyPut(command, (put, guarded) -> {
@@ -52,10 +64,10 @@ public final class Admission {
                 : key.equals(KubernetesPrefixes.COMPACTION_KEY);
     }
 
-    /** For a put, transaction or lease grant. */
+    /** Returns whether the exceeded budget refuses the command, which is a put, a transaction or a lease grant. */
     public static boolean refuses(Budget budget, Command command, KubernetesPrefixes kubernetes, Keys keys) {
         if (command.hasLeaseGrant()) {
-            // A leak of short leases must still leave room for everyone's new keys.
+            // Short leases are exempt only halfway to the ceiling, so that a leak of them leaves room for new keys.
             boolean isVital = command.getLeaseGrant().getTTL() <= ENDPOINT_TTL_SECONDS_MAX
                     && budget.usedBytes()
                             < (budget.limits().limit() + budget.limits().createCeiling()) / 2;
@@ -76,7 +88,7 @@ public final class Admission {
     }
 
     private static boolean refuses(Budget budget, PutRequest put, KubernetesKey key, boolean update, Keys keys) {
-        // The two quotas have no reserve for other clients, who expect etcd's behaviour.
+        // Neither kind of quota has a reserve for clients other than Kubernetes, which expect etcd's behaviour.
         if (!key.isKubernetes()
                 && (budget.cause() == Cause.QUOTA || (budget.cause() == Cause.PREFIX_QUOTA && !update))) {
             return true;

@@ -4,10 +4,10 @@ import io.garboard.core.quota.Usage.Measure;
 import java.util.Comparator;
 import java.util.Map;
 
-/** What each scope's keys took before its current growth began. Confined to one thread. */
+/** The size of each {@link Scope}'s keys before its current growth began. Confined to one thread. */
 final class Baseline {
 
-    /** A scope has stopped if less than this part of its growth is of the last step. */
+    /** A scope has stopped growing if under 1/32 of its growth occurred since the previous check. */
     private static final int STOPPED_DIVISOR = 32;
 
     private final long stepBytes;
@@ -24,7 +24,10 @@ final class Baseline {
         return bytes.getOrDefault(scope, 0L);
     }
 
-    /** Growth counts from a scope's lowest point. It is forgotten once only others grow, never because time passes. */
+    /**
+     * Lowers each scope's baseline to its smallest size so far, and raises it once the scope has stopped growing while
+     * others still grow. Time alone never resets a baseline.
+     */
     void follow(Usage now) {
         bytes.replaceAll((scope, before) -> Math.min(before, now.bytes(scope, false)));
         bytes.values().removeIf(before -> before == 0);
@@ -37,7 +40,7 @@ final class Baseline {
         }
     }
 
-    /** Small scopes keep theirs: a leak may make a new namespace for each of its objects. */
+    /** Resets a scope that stopped growing. Small growth is kept, as a leak may use a new namespace per object. */
     private void forgetIfStopped(Scope scope, long liveBytes) {
         long growth = liveBytes - bytes(scope);
         if (growth >= stepBytes && liveBytes - liveAtStep.getOrDefault(scope, 0L) < growth / STOPPED_DIVISOR) {

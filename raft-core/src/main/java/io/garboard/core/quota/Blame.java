@@ -8,10 +8,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** Finds the scopes whose growth stands out. A pure function. */
+/** Finds offenders: the groups of keys ({@link Scope}s) that account for much of the growth. Stateless. */
 final class Blame {
 
-    /** Bounds the alarm's size, and the work for each write. */
+    /** Bounds the size of the NOSPACE alarm, which lists the offenders, and the cost of checking each write. */
     private static final int OFFENDERS_MAX = 64;
 
     private record Growth(Scope scope, boolean updates, long bytes) {
@@ -26,7 +26,10 @@ final class Blame {
 
     private Blame() {}
 
-    /** The known offenders and the new ones. A new one has grown by {@code offenceBytes}, and by a third of all unblamed growth. */
+    /**
+     * Returns the known offenders plus any new ones. A new offender has grown by at least {@code offenceBytes}, and by
+     * at least a third of all growth that is not yet blamed on an offender.
+     */
     static List<Offender> extend(
             List<Offender> known, Map<Scope, Long> byKeys, Map<Scope, Long> byUpdates, Usage now, long offenceBytes) {
         List<Offender> offenders = new ArrayList<>(known);
@@ -40,7 +43,7 @@ final class Blame {
             Growth found = growth.stream()
                     .filter(each -> each.bytes >= Math.max(offenceBytes, totalBytes / 3))
                     .map(each -> narrowed(each, growth))
-                    // The only control plane is not an offender: the store is too small for it.
+                    // A sole control plane is never blamed as a whole: the store is just too small for it.
                     .filter(each -> now.isShared() || !each.scope.isControlPlane())
                     .max(Comparator.comparingInt(Growth::depth).thenComparing(Growth.BY_BYTES))
                     .orElse(null);
@@ -62,7 +65,7 @@ final class Blame {
         return List.copyOf(offenders);
     }
 
-    /** Adds the control planes whose heartbeats hold more than {@code maxBytes}, however they got there. */
+    /** Adds an offender for each control plane whose vital keys exceed {@code maxBytes}, growing or not. */
     static List<Offender> withHeartbeats(List<Offender> known, Usage now, long maxBytes) {
         Stream<Offender> added = now.heartbeats().stream()
                 .filter(scope -> now.bytes(scope, true) > maxBytes)
@@ -77,7 +80,7 @@ final class Blame {
         return Stream.concat(known.stream(), added).limit(OFFENDERS_MAX).toList();
     }
 
-    /** Each scope's growth, less that of the offenders within it. */
+    /** Returns each scope's growth, minus the growth of the known offenders within that scope. */
     private static List<Growth> unblamedGrowth(List<Offender> offenders, Map<Scope, Long> grown, boolean updates) {
         List<Scope> stopped = offenders.stream()
                 .filter(offender -> offender.getUpdates() || !updates)
@@ -103,19 +106,22 @@ final class Blame {
         return growth;
     }
 
-    /** Descends for as long as one part has two thirds of the growth. */
+    /** Descends to a child scope for as long as a single child has two thirds of its parent's growth. */
     private static Growth narrowed(Growth whole, List<Growth> growth) {
         List<Growth> parts = mainParts(whole, growth);
         return parts.size() == 1 ? narrowed(parts.get(0), growth) : whole;
     }
 
-    /** A namespace that makes Jobs also makes Pods. Refusing both spares the rest of its control plane. */
+    /** Splits a scope into its main parts, such as one namespace's Jobs and Pods, so that the rest stays writable. */
     private static Stream<Growth> split(Growth whole, List<Growth> growth) {
         List<Growth> parts = mainParts(whole, growth);
         return parts.isEmpty() ? Stream.of(whole) : parts.stream().flatMap(part -> split(part, growth));
     }
 
-    /** The fewest parts of at least a fifth each that have two thirds of the growth; empty if it is spread wider. */
+    /**
+     * Returns the fewest child scopes that together have two thirds of the growth, and at least a fifth each. Returns
+     * an empty list if the growth is spread more widely.
+     */
     private static List<Growth> mainParts(Growth whole, List<Growth> growth) {
         List<Growth> parts = growth.stream()
                 .filter(part -> part.updates == whole.updates

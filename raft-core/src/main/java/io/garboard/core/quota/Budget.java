@@ -6,11 +6,12 @@ import io.garboard.core.service.WriteRefusal.Cause;
 import java.util.List;
 
 /**
- * A budget that is exceeded.
+ * The state of an exceeded quota, prefix quota or memory limit.
  *
- * @param prefix the keys that it counts; empty for all
- * @param reclaimableBytes the part of the use that compaction will free: deleted keys, and the offenders' history
- * @param expectedBytes what the usual writes will add before the next compaction; new keys must leave room for it
+ * @param prefix the prefix of the counted keys; empty for all keys
+ * @param reclaimableBytes the used bytes that compaction will free: deleted keys, and the offenders' history
+ * @param expectedBytes the bytes that the usual writes will add before the next compaction; new keys must leave room
+ *     for them
  */
 public record Budget(
         Cause cause,
@@ -21,7 +22,7 @@ public record Budget(
         long expectedBytes,
         List<Offender> offenders) {
 
-    /** Whether everyone's new keys, or everyone's updates, are refused. */
+    /** Returns whether usage has reached the ceiling for updates or, if {@code update} is false, for new keys. */
     public boolean isExhausted(boolean update) {
         long chargedBytes = usedBytes - Math.min(reclaimableBytes, limits.reclaimableMax());
         return chargedBytes >= (update ? limits.updateCeiling() : limits.createCeiling() - expectedBytes);

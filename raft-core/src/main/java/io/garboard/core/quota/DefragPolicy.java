@@ -3,25 +3,28 @@ package io.garboard.core.quota;
 import io.garboard.spi.storage.StorageSize;
 import java.util.concurrent.TimeUnit;
 
-/** Decides when defragmentation pays. Confined to one thread. */
+/**
+ * Decides when to defragment. Free pages are reclaimed once 60% of the file has been free for 30 seconds, or 10% for 11
+ * minutes. A file of sparsely filled pages is rewritten, at most hourly. Confined to one thread.
+ */
 public final class DefragPolicy {
 
     public enum Action {
         NONE,
-        /** Free pages are to be given back, if the engine's thresholds agree. */
+        /** Return free pages to the file system, if the backend's own thresholds are met. */
         RECLAIM,
-        /** Pages are in use, but mostly empty. */
+        /** Rewrite the file, because the pages in use are mostly empty. */
         REWRITE
     }
 
-    /** Longer than two of kube-apiserver's compaction rounds: what these free is soon used again. */
+    /** Longer than two of kube-apiserver's compaction intervals, since pages freed by compaction are soon reused. */
     private static final long LASTING_NANOS = TimeUnit.MINUTES.toNanos(11);
 
     private static final long SETTLED_NANOS = TimeUnit.SECONDS.toNanos(30);
     private static final long REWRITE_PAUSE_NANOS = TimeUnit.HOURS.toNanos(1);
     private static final long SLACK_BYTES = 64L << 20;
 
-    // The last time at which each condition did not hold.
+    // When the file was last over 90% used, over 40% used, and densely packed, respectively.
     private long mostlyUsedNanos;
     private long halfUsedNanos;
     private long denseNanos;
@@ -34,11 +37,11 @@ public final class DefragPolicy {
         nextRewriteNanos = nowNanos;
     }
 
-    /** To be called every few seconds at least. */
+    /** Records the backend's size, and returns the action that is due. Call at least every few seconds. */
     public Action observe(long nowNanos, StorageSize size, long rowBytes) {
         double free = 1 - (double) size.inUseBytes() / Math.max(1, size.allocatedBytes());
         mostlyUsedNanos = free < 0.1 ? nowNanos : mostlyUsedNanos;
-        // Steady compaction frees at most half of the file.
+        // Routine compaction frees at most half of the file, so 60% free indicates a lasting surplus.
         halfUsedNanos = free < 0.6 ? nowNanos : halfUsedNanos;
         // Densely packed rows take at most twice their size.
         denseNanos = size.inUseBytes() < 2.5 * rowBytes + SLACK_BYTES ? nowNanos : denseNanos;
@@ -50,7 +53,7 @@ public final class DefragPolicy {
                 : Action.NONE;
     }
 
-    /** The action has been started. Whatever comes of it, the conditions must hold anew. */
+    /** Records that the action has started. Restarts the waiting periods, whether or not the action succeeds. */
     public void started(long nowNanos, Action action) {
         mostlyUsedNanos = nowNanos;
         halfUsedNanos = nowNanos;

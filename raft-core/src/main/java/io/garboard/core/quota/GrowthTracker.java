@@ -11,22 +11,22 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the scopes that have grown within one budget. Live keys are compared with a {@link Baseline}, which is taken when the use
- * first peaks near the limit. History and deleted keys count only as far as they exceed the usual {@link WriteRates}.
- * Confined to one thread.
+ * Finds the groups of keys that have grown under one quota or memory limit. Live keys are compared with a
+ * {@link Baseline}, which is taken when usage first peaks near the limit. History and deleted keys count only as far as
+ * they exceed the usual {@link WriteRates}. Confined to one thread.
  */
 public final class GrowthTracker {
 
-    /** Without compactions, periods are a little longer than kube-apiserver's. */
+    /** A measuring period ends at a compaction, or after this time: just over kube-apiserver's compaction interval. */
     private static final long PERIOD_NANOS_MAX = TimeUnit.MINUTES.toNanos(6);
 
-    /** These set the usual rates of a store that is never compacted. */
+    /** The number of initial measuring periods that set the usual write rates, even without a compaction. */
     private static final int FIRST_PERIODS = 4;
 
     /**
-     * The outcome of a review, with the readings that it was made from. Immutable.
+     * The offenders that one {@link GrowthTracker#review} found, and the measurements that it used. Immutable.
      *
-     * @param expectedBytes the garbage that the usual writes will add before the next compaction
+     * @param expectedBytes the history and deleted keys that the usual writes will add before the next compaction
      */
     public record Review(
             Limits limits,
@@ -39,12 +39,12 @@ public final class GrowthTracker {
             long garbageBytes,
             List<Offender> offenders) {
 
-        /** Stale from the start. */
+        /** Returns a placeholder for use before the first review. It is always stale. */
         public static Review none(Limits limits) {
             return new Review(limits, 0, false, Long.MIN_VALUE, 0, 0, 0, 0, List.of());
         }
 
-        /** The use at which writes must wait for the next review. */
+        /** Returns the usage at which writes must wait for the next review. */
         public long nextBytes() {
             if (usedBytes < limits.limit()) {
                 return usedBytes < limits.watchBytes() ? limits.watchBytes() : limits.limit();
@@ -56,7 +56,7 @@ public final class GrowthTracker {
             return usedNow >= nextBytes() || (exceededNow && !exceeded);
         }
 
-        /** Whether the next review should run, while writes go on. */
+        /** Returns whether a new review should run in the background, without holding up writes. */
         public boolean isStale(long usedNow, long compactRevisionNow, long nowNanos) {
             return Math.abs(usedNow - usedBytes) >= limits.stepBytes() * (usedBytes < limits.watchBytes() ? 2 : 1)
                     || endsPeriod(compactRevisionNow, nowNanos);
@@ -77,7 +77,7 @@ public final class GrowthTracker {
 
     private final UsualPeak garbage = new UsualPeak();
 
-    /** The part of it that counts towards the ceilings. */
+    /** The usual peak of the history and deleted keys that count towards the ceilings. */
     private final UsualPeak chargedGarbage = new UsualPeak();
 
     private Review last;
@@ -85,10 +85,10 @@ public final class GrowthTracker {
     private long period;
     private long periodStartRevision;
 
-    /** Up to this period there is nothing to compare with, so every write rate counts as usual. */
+    /** The last period in which every write rate counts as usual, because there are no earlier ones to compare. */
     private long lastTrustedPeriod;
 
-    /** The sampler gets the revision after which a write counts as recent. */
+    /** Creates a tracker. The argument of {@code sampler} is the revision after which a write counts as recent. */
     public GrowthTracker(Limits limits, boolean startsEmpty, LongFunction<Usage> sampler) {
         this.lastTrustedPeriod = startsEmpty ? -1 : 0;
         this.limits = limits;
@@ -98,10 +98,10 @@ public final class GrowthTracker {
         this.last = Review.none(limits);
     }
 
-    /** Releases the known offenders that have shrunk, and adds new ones if the budget is exceeded. */
+    /** Samples the usage, unblocks the offenders that have shrunk, and adds new ones if the limit is exceeded. */
     public Review review(long usedBytes, boolean exceeded, long compactRevision, long nowNanos, List<Offender> known) {
         if (period == 0 && compactRevision > 0) {
-            // What is left of the history may not show the usual rates, and the first period is only a part of one.
+            // Compacted history may not show the usual rates, and the first period is incomplete, so learn for longer.
             lastTrustedPeriod = 2;
         }
         Usage now = sampler.apply(periodStartRevision);

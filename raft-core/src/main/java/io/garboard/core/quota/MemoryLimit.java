@@ -6,7 +6,7 @@ import io.garboard.core.task.HeapBudget;
 import io.garboard.core.task.HeapBudget.Part;
 import io.garboard.core.task.HeapShare;
 
-/** What the key index, the leases and a large deletion take of this member's heap. Any thread. */
+/** Estimates the heap that the key index, the leases and a large deletion need on this member. Thread-safe. */
 public final class MemoryLimit {
 
     private final HeapBudget heap;
@@ -25,19 +25,19 @@ public final class MemoryLimit {
         return Limits.ofHeap(heap);
     }
 
-    /** The container limit from which the launcher derives a heap for twice the present use. */
+    /** Returns a container memory limit for which the launcher would size the heap for twice the current usage. */
     public long suggestedContainerBytes() {
         return suggestedContainerBytes(usedBytes(), heap.borrowedByClients());
     }
 
-    /** The same for an index of this size. */
+    /** Returns a container memory limit whose heap has room for a key index of twice {@code usedBytes}. */
     public static long suggestedContainerBytes(long usedBytes, long borrowedByClients) {
         long heapMib = HeapShare.heapBytes(Math.max(6 * usedBytes, 3 * (usedBytes + borrowedByClients))) >> 20;
         long containerMib = Math.max(heapMib * 5 / 2, (heapMib + 120) * 4 / 3);
         return ((containerMib + 127) / 128 * 128) << 20;
     }
 
-    /** The heap that a command's tombstones take, a fifth more than their keys in the index; 0 if that is little. */
+    /** Estimates the heap for a command's tombstones as 1.2 times their keys' index size; 0 for a small deletion. */
     public long deletionBytes(Command command) {
         if (store.indexHeapBytes() <= heap.usableBytes() / 16) {
             return 0;

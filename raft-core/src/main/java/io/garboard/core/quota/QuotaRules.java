@@ -7,14 +7,14 @@ import io.garboard.core.command.Restriction;
 import java.util.function.Predicate;
 
 /**
- * What the apply loop refuses under a NOSPACE alarm. It must not change: members of every release apply the same log. This release
- * proposes no restrictions, and leaves the rest to {@link Admission}.
+ * Decides which writes the apply loop refuses under a NOSPACE alarm. The rules must never change, because members of
+ * every release apply the same log. This release proposes no {@code Restriction}s, and relies on {@link Admission}.
  */
 public final class QuotaRules {
 
     private QuotaRules() {}
 
-    /** For puts, transactions and lease grants. */
+    /** Returns whether the alarm refuses the command, which is a put, a transaction or a lease grant. */
     public static boolean refuses(QuotaAlarm alarm, Command command, Predicate<ByteString> exists) {
         if (alarm.getKubernetesPrefixesCount() == 0) {
             return command.hasLeaseGrant() || Writes.anyPut(command, (put, guarded) -> true);

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class QuotaStore {
 
-    /** The key of its row in table meta. */
+    /** The key of the quota state's row in the meta table. */
     public static final String ROW_KEY = "garboardQuota";
 
     private static final byte[] ROW = ROW_KEY.getBytes(StandardCharsets.US_ASCII);
@@ -37,7 +37,7 @@ public final class QuotaStore {
         this.store = store;
     }
 
-    /** Replaces the state by what {@code view} holds, once the key space is loaded. */
+    /** Replaces the state with the one in {@code view}. Call after the key space is loaded. */
     public void load(ReadView view) throws StorageException {
         byte[] row = view.get(Tables.META, ROW);
         try {
@@ -47,13 +47,16 @@ public final class QuotaStore {
         }
     }
 
-    /** Null unless the quota has raised one. */
+    /** Returns the NOSPACE alarm that the quota has raised, or null if there is none. */
     public @Nullable QuotaAlarm alarm() {
         QuotaState now = state;
         return now.hasAlarm() ? now.getAlarm() : null;
     }
 
-    /** Whether an operator, a migration, or a member without a reserve has raised NOSPACE. Such an alarm refuses every put. */
+    /**
+     * Returns whether NOSPACE was raised by an operator, a migration, or a member configured without a reserve above
+     * its quota. Such an alarm refuses every put.
+     */
     public boolean hasOtherAlarm() {
         QuotaAlarm own = alarm();
         return alarms.get(AlarmType.NOSPACE).stream()
@@ -66,14 +69,14 @@ public final class QuotaStore {
 
     // ---- apply loop ----
 
-    /** Whether NOSPACE, which is raised, refuses this put, transaction or lease grant. */
+    /** Returns whether the alarm refuses this put, transaction or lease grant. Call only while NOSPACE is raised. */
     public boolean refuses(Command command) {
         QuotaAlarm own = alarm();
         return QuotaRules.refuses(
                 own == null || hasOtherAlarm() ? QuotaAlarm.getDefaultInstance() : own, command, store::isApplied);
     }
 
-    /** Returns false, having changed nothing, if another NOSPACE alarm is raised. */
+    /** Raises or updates the quota's alarm. Does nothing and returns false if another NOSPACE alarm is raised. */
     public boolean apply(QuotaAlarm change, RowWriter rows) {
         if (hasOtherAlarm()) {
             return false;
@@ -101,7 +104,7 @@ public final class QuotaStore {
         }
     }
 
-    /** A client that raises or disarms the quota's alarm takes it over. */
+    /** Stops managing the quota's NOSPACE alarm if a client's request raises or disarms that same alarm. */
     public void alarmRequested(AlarmRequest request, RowWriter rows) {
         QuotaAlarm own = alarm();
         boolean changes = request.getAction() == AlarmRequest.AlarmAction.ACTIVATE

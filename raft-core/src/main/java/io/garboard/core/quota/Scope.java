@@ -6,20 +6,21 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keys that are blamed and refused together. Scopes form trees: control plane, resource, namespace. Empty parts match everything
- * in the same control plane. Outside Kubernetes, each first segment is a scope.
+ * A group of keys that is blamed for growth, and refused, as a unit. Scopes form trees: control plane, resource,
+ * namespace. An empty component matches everything in the same control plane. Outside Kubernetes, keys are grouped by
+ * their first path segment.
  */
 record Scope(String controlPlane, String resource, String namespace, String name) {
 
     static final Scope ETCD_LEASES = new Scope("", "etcd leases", "", "");
 
-    /** In place of a resource: all {@linkplain #isVital vital} keys of a control plane. */
+    /** The pseudo-resource that stands for all {@linkplain #isVital vital} keys of a control plane. */
     private static final String HEARTBEATS = "the Leases and endpoints";
 
     private static final Set<String> API_SERVER_STATE = Set.of("masterleases", "peerserverleases", "ranges");
     private static final Set<String> SERVICE_PARTS = Set.of("services", "endpoints", "endpointslices");
     private static final Set<String> SYSTEM_NAMESPACES = Set.of("kube-system", "kube-node-lease");
-    /** The longest name in Kubernetes. */
+    /** The maximum length of a Kubernetes object's name. */
     private static final int LENGTH_MAX = 253;
 
     static Scope heartbeatsOf(String controlPlane) {
@@ -35,7 +36,7 @@ record Scope(String controlPlane, String resource, String namespace, String name
                 offender.getControlPlane(), offender.getResource(), offender.getNamespace(), offender.getName());
     }
 
-    /** The narrowest scope of a write. The control plane's own heartbeats and endpoints each stand alone. */
+    /** Returns the narrowest scope of a write. Vital objects, such as system Leases, can have a scope each. */
     static Scope of(KubernetesKey key, boolean update) {
         if (!key.isKubernetes()) {
             return new Scope(
@@ -55,14 +56,14 @@ record Scope(String controlPlane, String resource, String namespace, String name
         return text.substring(0, Math.min(text.length(), LENGTH_MAX));
     }
 
-    /** Whether all keys in this key's directory have its scopes. */
+    /** Returns whether all keys with the same parent path as {@code key} belong to the same scopes. */
     static boolean isSharedByDirectory(KubernetesKey key) {
         return !key.name().isEmpty()
                 && !SERVICE_PARTS.contains(key.resource())
                 && !of(key, false).isVital(false);
     }
 
-    /** Whether these writes keep a control plane alive: its endpoints, heartbeats and leader elections. */
+    /** Returns whether writes to this scope keep a control plane alive: endpoints, node Leases, leader elections. */
     boolean isVital(boolean update) {
         if (controlPlane.isEmpty()) {
             return false;
@@ -74,7 +75,7 @@ record Scope(String controlPlane, String resource, String namespace, String name
                 || (SERVICE_PARTS.contains(resource) && namespace.equals("default") && name.equals("kubernetes"));
     }
 
-    /** The next wider scope that can refuse these writes; null if there is none. */
+    /** Returns the next wider scope whose refusal includes this scope's updates or creates; null if there is none. */
     @Nullable
     Scope parent(boolean update) {
         if (controlPlane.isEmpty() || resource.isEmpty() || isVital(update) || isHeartbeats()) {
@@ -83,7 +84,7 @@ record Scope(String controlPlane, String resource, String namespace, String name
         return new Scope(controlPlane, namespace.isEmpty() ? "" : resource, "", "");
     }
 
-    /** Whether refusing this scope refuses such writes of the other. */
+    /** Returns whether refusing this scope also refuses the updates, or else the creates, of {@code other}. */
     boolean covers(Scope other, boolean update) {
         if (isHeartbeats() && controlPlane.equals(other.controlPlane) && other.isVital(update)) {
             return true;

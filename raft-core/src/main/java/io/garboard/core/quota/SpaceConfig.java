@@ -4,12 +4,11 @@ import io.garboard.core.command.PrefixQuotas;
 import io.garboard.core.service.KubernetesPrefixes;
 
 /**
- * How a member deals with its limits.
+ * A member's settings for quotas, memory and defragmentation.
  *
  * @param reservePercent the room above the quota that Kubernetes may use; 0 gives etcd's behaviour
  * @param prefixQuotas proposed to the cluster while this member leads
- * @param heapBytes the heap's limit
- * @param autoDefrag whether the member defragments by itself
+ * @param heapBytes the maximum heap size
  */
 public record SpaceConfig(
         int reservePercent,

@@ -14,14 +14,14 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How much of a budget each scope takes at one revision. Bytes are of two kinds: those that new keys add, and those that updates
- * add. Small scopes are dropped when there are many, which bounds the memory. Confined to one thread.
+ * How much of a quota or memory limit each {@link Scope} uses at one revision. Bytes from new keys and from updates are
+ * counted separately. To bound memory, small scopes are dropped when there are many. Confined to one thread.
  */
 public final class Usage {
 
     private static final int SCOPES_MAX = 1024;
 
-    /** Starting or deleting a Pod takes up to so many updates. */
+    /** The most updates that starting or deleting a Pod normally takes. */
     private static final int LIFECYCLE_VERSIONS = 4;
 
     enum Measure {
@@ -29,13 +29,16 @@ public final class Usage {
         LIVE(false),
         /** All versions of deleted keys. */
         DELETED(false),
-        /** The part of that which was also created recently. Deleting an old object is no growth. */
+        /** Deleted keys that were created recently. Deleting an old object does not count as growth. */
         RECENTLY_CHURNED(false),
         /** The older versions of live keys. */
         HISTORY(true),
-        /** The history that can be blamed. Wide scopes lack that of keys with few versions, which a cleanup leaves everywhere. */
+        /**
+         * The history that can make a scope an offender. Parent scopes omit keys with few versions, since a mass
+         * deletion of objects leaves such keys everywhere.
+         */
         REWRITTEN(true),
-        /** What recent updates of live keys have added, except for a new key's first few. */
+        /** The bytes added by recent updates of live keys, except for a new key's first few updates. */
         RECENTLY_UPDATED(true);
 
         private final boolean updates;
@@ -44,13 +47,13 @@ public final class Usage {
             this.updates = updates;
         }
 
-        /** The recent writes that leave garbage. */
+        /** Returns the measure of recent garbage: from updates, or else from keys created and deleted again. */
         static Measure recent(boolean updates) {
             return updates ? RECENTLY_UPDATED : RECENTLY_CHURNED;
         }
     }
 
-    /** What one control plane's exempt writes hold: all of it, and the older versions of live keys. */
+    /** The size of one control plane's vital keys: in total, and the older versions of live keys alone. */
     private record Heartbeats(long bytes, long historyBytes) {
         static final Heartbeats NONE = new Heartbeats(0, 0);
 
@@ -72,7 +75,7 @@ public final class Usage {
     private String controlPlane = "";
     private boolean shared;
 
-    // The keys of one directory are added up before their scopes are looked up.
+    // A run is consecutive keys with the same parent path. They are summed first, so their scopes are looked up once.
     private @Nullable KubernetesKey run;
     private ByteString runDirectory = ByteString.EMPTY;
     private long runLiveBytes;
@@ -89,7 +92,7 @@ public final class Usage {
         this.smallBytes = limits.limit() / 256;
     }
 
-    /** Keys must come in order. */
+    /** Counts one key. Keys must be added in ascending order. */
     public void add(KeyUsage key) {
         if (!continuesRun(key.key())) {
             endRun();
@@ -131,7 +134,7 @@ public final class Usage {
         return key.substring(0, end);
     }
 
-    /** To be called after the last key. */
+    /** Adds the pending sums of consecutive keys to their scopes. Must also be called after the last key. */
     public void endRun() {
         KubernetesKey key = run;
         if (key == null) {
@@ -149,7 +152,7 @@ public final class Usage {
         count(Measure.RECENTLY_UPDATED, key, runUpdatedBytes, runUpdatedBytes);
         Scope scope = Scope.of(key, false);
         if (scope.isVital(true)) {
-            // A Lease that could not have been created above the ceilings counts only with its updates.
+            // A Lease outside the system namespaces is exempt only for updates, so only its history counts.
             long keyBytes = scope.isVital(false) ? runLiveBytes + runDeletedBytes : 0;
             heartbeats.merge(
                     Scope.heartbeatsOf(scope.controlPlane()),
@@ -193,7 +196,7 @@ public final class Usage {
         return sums(measure).getOrDefault(scope, 0L);
     }
 
-    /** What an offender's release is judged by. */
+    /** Returns the scope's size as used to decide whether it has shrunk enough to stop being an offender. */
     long bytes(Scope scope, boolean updates) {
         if (scope.isHeartbeats()) {
             return heartbeats.getOrDefault(scope, Heartbeats.NONE).bytes();
@@ -207,12 +210,12 @@ public final class Usage {
                 : bytes(Measure.HISTORY, scope);
     }
 
-    /** One scope for each control plane that has any. */
+    /** Returns one scope of vital keys for each control plane that has such keys. */
     Set<Scope> heartbeats() {
         return heartbeats.keySet();
     }
 
-    /** Each scope's live and deleted keys, in a new map. */
+    /** Returns the size of each scope's live and deleted keys, in a new map. */
     Map<Scope, Long> keyBytes() {
         Map<Scope, Long> all = new HashMap<>(sums(Measure.LIVE));
         sums(Measure.DELETED).forEach((scope, bytes) -> all.merge(scope, bytes, Long::sum));
@@ -223,7 +226,7 @@ public final class Usage {
         return revision;
     }
 
-    /** What a compaction of all history would free. */
+    /** Returns the bytes that a compaction of all history would free. */
     long garbageBytes() {
         return deletedBytes + historyBytes;
     }
@@ -232,7 +235,7 @@ public final class Usage {
         return deletedBytes;
     }
 
-    /** Whether there are several control planes. */
+    /** Returns whether the keys belong to more than one Kubernetes control plane. */
     boolean isShared() {
         return shared;
     }

@@ -4,16 +4,16 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 
-/** The median of a figure's peaks in the last hour's periods. Confined to one thread. */
+/** Tracks the median of a value's peaks in the last 12 compaction periods, about an hour. Confined to one thread. */
 final class UsualPeak {
     private static final int PERIODS = 12;
 
-    /** The zeros keep one incident from being the median. */
+    /** Starts with two zeros, so that a single spike cannot become the median. */
     private final Deque<Long> peaks = new ArrayDeque<>(List.of(0L, 0L));
 
     private long peak;
 
-    /** Takes a reading, and returns how far it is below the usual peak. */
+    /** Records a sample, and returns how far it is below the usual peak. */
     long observe(long bytes) {
         peak = Math.max(peak, bytes);
         return Math.max(0, peaks.stream().sorted().toList().get((peaks.size() - 1) / 2) - bytes);

@@ -8,10 +8,10 @@ import io.garboard.etcd.rpc.TxnRequest;
 import java.util.List;
 
 /**
- * The most that a command adds.
+ * An upper bound on the storage and heap that a command adds.
  *
  * @param storageBytes as etcd counts: 256 bytes for a put besides its key and value, 64 for a lease
- * @param heapBytes to the key index and the leases
+ * @param heapBytes the growth of the key index and the leases
  */
 public record WriteCost(long storageBytes, long heapBytes) {
 

@@ -6,15 +6,16 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * What each scope usually writes in a period, and by how much it exceeds that now. A period lasts from one compaction to the
- * next. Kubernetes keeps two of them, so the last two are judged against those before. Confined to one thread.
+ * Tracks how much each {@link Scope} usually writes in a period, and its current excess. A period lasts from one
+ * compaction to the next. Kubernetes retains two periods of history, so the last two are compared with earlier ones.
+ * Confined to one thread.
  */
 final class WriteRates {
 
-    /** Two periods, each half as busy again as the busiest before. */
+    /** The allowance for the last two periods together: 1.5 times the busiest earlier period for each. */
     private static final int USUAL_PERIODS = 3;
 
-    /** A peak halves in about a day. */
+    /** The factor applied to the usual write rates after each period. It halves them in about a day. */
     private static final double DECAY = 0.9975;
 
     private final long smallBytes;
@@ -27,7 +28,7 @@ final class WriteRates {
         this.smallBytes = smallBytes;
     }
 
-    /** Takes what is left of the current period's writes. A compaction may have removed some since the last call. */
+    /** Records the bytes written in this period. Keeps the maximum, since a compaction may have removed some. */
     void observe(Map<Scope, Long> written) {
         written.forEach((scope, bytes) -> {
             if (bytes >= smallBytes) {
@@ -36,7 +37,7 @@ final class WriteRates {
         });
     }
 
-    /** An offender's rate never becomes usual. */
+    /** Ends the period, and learns the usual rates from the one before it, except for the scopes of offenders. */
     void endPeriod(Predicate<Scope> hasOffended) {
         usual.replaceAll((scope, bytes) -> (long) (bytes * DECAY));
         usual.values().removeIf(bytes -> bytes < smallBytes);
@@ -46,7 +47,7 @@ final class WriteRates {
         current = new HashMap<>();
     }
 
-    /** Only a compaction shows that a rate can be sustained. Until then its excess adds up. */
+    /** Ends a period without a compaction. The excess accumulates, as only compaction shows a rate is sustainable. */
     void endUncompactedPeriod() {
         previous.forEach((scope, bytes) -> {
             long excess = bytes - allowedBytes(scope) / 2;
@@ -62,7 +63,10 @@ final class WriteRates {
         return USUAL_PERIODS * usual.getOrDefault(scope, 0L);
     }
 
-    /** Each scope's excess, as far as it is still stored. What is gone of it does not count against wider scopes either. */
+    /**
+     * Returns the bytes that each scope wrote above its allowance, capped at the bytes still stored. The part that is
+     * no longer stored is also deducted from parent scopes.
+     */
     Map<Scope, Long> excess(Map<Scope, Long> stored, boolean updates) {
         Map<Scope, Long> excess = new HashMap<>(current);
         previous.forEach((scope, bytes) -> excess.merge(scope, bytes, Long::sum));
@@ -79,7 +83,7 @@ final class WriteRates {
         return excess;
     }
 
-    /** Takes the current period's rates as usual, for want of earlier ones. */
+    /** Accepts the current period's rates as the usual ones. Used while there are no earlier periods to compare. */
     void trust(Predicate<Scope> hasOffended) {
         learn(current, hasOffended);
     }

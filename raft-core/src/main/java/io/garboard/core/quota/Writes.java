@@ -12,14 +12,14 @@ import io.garboard.etcd.rpc.RequestOp;
 import io.garboard.etcd.rpc.TxnRequest;
 import java.util.List;
 
-/** What a command may write. Both branches of a transaction count, since it is not known yet which will run. */
+/** Inspects a command's possible writes. Both branches of a transaction count, since either may run. */
 public final class Writes {
 
     private Writes() {}
 
     @FunctionalInterface
     interface PutTest {
-        /** A put is guarded if it runs only when its key exists. */
+        /** Tests one put. {@code guarded} is true if the transaction runs the put only when its key exists. */
         boolean test(PutRequest put, boolean guarded);
     }
 
@@ -44,7 +44,7 @@ public final class Writes {
         return false;
     }
 
-    /** As in kube-apiserver's updates, which must report a conflict if the object is gone. */
+    /** Returns whether this is the comparison in a kube-apiserver update, which must conflict if the key is gone. */
     private static boolean requiresKey(Compare compare, ByteString key) {
         return compare.getTarget() == Compare.CompareTarget.MOD
                 && compare.getResult() == Compare.CompareResult.EQUAL
@@ -53,7 +53,7 @@ public final class Writes {
                 && compare.getKey().equals(key);
     }
 
-    /** The keys in all ranges that the command deletes. */
+    /** Returns the number of keys in the ranges that the command may delete. */
     static long deletedKeys(Command command, MvccStore store) {
         return command.hasDeleteRange() ? count(command.getDeleteRange(), store) : deletedKeys(command.getTxn(), store);
     }
@@ -78,7 +78,10 @@ public final class Writes {
         return store.count(KeyRange.of(delete.getKey(), delete.getRangeEnd()));
     }
 
-    /** Whether it is no more than kube-apiserver's claim to a compaction, without which no space is ever freed. */
+    /**
+     * Returns whether the command is small and puts no key but the one with which kube-apiserver claims a compaction.
+     * If that write were refused, no space would ever be freed.
+     */
     public static boolean isCompactionClaim(Command command) {
         return !command.hasLeaseGrant()
                 && !anyPut(command, (put, guarded) -> !put.getKey().equals(KubernetesPrefixes.COMPACTION_KEY))

@@ -10,11 +10,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks for votes and counts the answers.
+ * Requests votes and counts the responses.
  *
- * <p>A candidate stands for election in its own new term, for which it has voted for itself (the paper, section 5.2). A
- * pre-candidate asks whether it would win before it does so, and changes neither term nor vote: a member that was cut
- * off does not depose a working leader with its higher term when it comes back (the thesis, section 9.6).
+ * <p>A candidate starts a new term and votes for itself (Raft paper, section 5.2). A pre-candidate first asks whether
+ * it would win, and changes neither term nor vote, so that a member that returns from a partition does not depose a
+ * working leader with a higher term (Raft thesis, section 9.6).
  */
 final class CandidateRole extends Role {
 
@@ -23,7 +23,7 @@ final class CandidateRole extends Role {
     private final Map<Long, Boolean> votes = new HashMap<>();
     private int ticks;
 
-    /** Null if the leader asked for this election. */
+    /** The reason for this election; null if the leader requested it. */
     private final @Nullable LeadershipMove reason;
 
     CandidateRole(RaftCore core, boolean preVote, @Nullable LeadershipMove reason) {
@@ -38,7 +38,7 @@ final class CandidateRole extends Role {
         return preVote ? RoleKind.PRE_CANDIDATE : RoleKind.CANDIDATE;
     }
 
-    /** Counts its own vote and asks the others. With no other voter the election is won here and now. */
+    /** Requests the other voters' votes, and counts this member's own. A sole voter wins immediately. */
     void begin() {
         for (Long voter : core.membership().voters()) {
             if (voter != core.id()) {
@@ -54,7 +54,7 @@ final class CandidateRole extends Role {
         core.send(new VoteRequest(core.id(), voter, term, preVote, log.lastIndex(), log.lastTerm(), reason == null));
     }
 
-    /** Members that lose their leader at the same moment would split the vote, so their pre-votes settle who stands. */
+    /** Also breaks ties between pre-candidates, which would split the vote: the newer log wins, then the lower ID. */
     @Override
     public void on(VoteRequest request) {
         super.on(request);
@@ -63,7 +63,7 @@ final class CandidateRole extends Role {
         }
         LogPosition theirs = new LogPosition(request.lastIndex(), request.lastTerm());
         if (theirs.isBefore(core.log().end())) {
-            // It ignored this member's request if it still had a leader then.
+            // Ask again: the peer ignored the earlier request if it still had a leader then.
             if (!votes.containsKey(request.from())) {
                 ask(request.from());
             }
@@ -72,7 +72,7 @@ final class CandidateRole extends Role {
         }
     }
 
-    /** The first answer of a member counts. */
+    /** Records a vote, and ends the election once it is decided. Only each member's first response counts. */
     private void count(long memberId, boolean vote) {
         votes.putIfAbsent(memberId, vote);
         if (countOf(true) >= core.votesNeeded()) {
@@ -119,7 +119,7 @@ final class CandidateRole extends Role {
         }
     }
 
-    /** Someone else gets its vote only before it has voted for itself, that is, while it merely asks. */
+    /** Becomes a follower. Only a pre-candidate gets here, since a candidate has already voted for itself. */
     @Override
     void votedForOther() {
         core.termState().becomeFollower(core.term(), 0);
@@ -140,7 +140,7 @@ final class CandidateRole extends Role {
         yieldTo(response);
     }
 
-    /** The term has a leader, so the election is over (the paper, section 5.2). */
+    /** Ends the election and follows the sender, which leads this term (Raft paper, section 5.2). */
     private void yieldTo(Message message) {
         core.termState().becomeFollower(core.term(), message.from());
         core.deliver(message);

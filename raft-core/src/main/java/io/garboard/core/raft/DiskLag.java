@@ -1,9 +1,9 @@
 package io.garboard.core.raft;
 
 /**
- * Compares the leader's disk with the others'. It follows one entry at a time, and counts the ticks for which the leader's fsync
- * takes more than twice as long as the commit without it. Equally slow disks never differ by that much: an entry waits for at
- * most one fsync before its own.
+ * Detects that the leader's disk is slower than the followers'. Tracks one entry at a time, and counts the ticks for
+ * which the leader's fsync takes over twice as long as the followers needed to commit the entry. Equally slow disks
+ * never differ by that much, since an entry waits for at most one fsync before its own.
  */
 final class DiskLag {
 
@@ -12,10 +12,10 @@ final class DiskLag {
     private long index;
     private int age;
 
-    /** 0 until the entry is committed. */
+    /** The tracked entry's age in ticks when it was committed; 0 until then. */
     private int committedAtAge;
 
-    /** 0 until another voter has fsynced the entry. */
+    /** The tracked entry's age in ticks when another voter had fsynced it; 0 until then. */
     private int replicatedAtAge;
 
     private boolean lagged;
@@ -56,7 +56,7 @@ final class DiskLag {
         return laggingTicks;
     }
 
-    /** By how many ticks the current entry has waited more than twice as long as on the fastest other voter. */
+    /** Returns the ticks by which the leader's pending fsync exceeds twice the time of the fastest other voter. */
     int ticksBehindFastest() {
         return replicatedAtAge == 0 ? 0 : Math.max(0, age - 2 * replicatedAtAge);
     }

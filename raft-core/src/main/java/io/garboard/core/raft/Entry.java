@@ -2,7 +2,7 @@ package io.garboard.core.raft;
 
 import java.util.Arrays;
 
-/** One entry of the replicated log. Immutable: nobody changes the array. */
+/** One entry of the replicated log. Immutable, provided that callers do not modify the data array. */
 public final class Entry {
 
     private final long index;
@@ -10,7 +10,7 @@ public final class Entry {
     private final EntryType type;
     private final byte[] data;
 
-    /** @param data kept, not copied: must not be changed afterwards */
+    /** Creates an entry. {@code data} is not copied, and must not be modified afterwards. */
     public Entry(long index, long term, EntryType type, byte[] data) {
         this.index = index;
         this.term = term;
@@ -18,12 +18,12 @@ public final class Entry {
         this.data = data;
     }
 
-    /** Its place in the log, from 1 up without gaps. */
+    /** Returns the entry's position in the log. Indexes start at 1 and have no gaps. */
     public long index() {
         return index;
     }
 
-    /** The term of the leader that first appended it. */
+    /** Returns the term of the leader that first appended the entry. */
     public long term() {
         return term;
     }
@@ -32,7 +32,7 @@ public final class Entry {
         return type;
     }
 
-    /** Must not be changed. */
+    /** Returns the payload, which the caller must not modify. */
     public byte[] data() {
         return data;
     }
@@ -55,7 +55,7 @@ public final class Entry {
         return Long.hashCode(index * 31 + term);
     }
 
-    /** Without the data, which may hold values. */
+    /** Omits the data, which may contain clients' values. */
     @Override
     public String toString() {
         return index + "@" + term + (type == EntryType.NORMAL ? "" : " " + type) + " " + data.length + "B";

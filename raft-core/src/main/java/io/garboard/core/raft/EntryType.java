@@ -1,8 +1,7 @@
 package io.garboard.core.raft;
 
-/** What an entry of the log carries. */
 public enum EntryType {
-    /** Commands; none at all in the entry that a leader opens its term with. */
+    /** A batch of commands, which is empty in the entry that a leader appends at the start of its term. */
     NORMAL(0),
     /** A change of the membership. Takes effect when it is applied; at most one is under way at a time. */
     CONFIG(1);
@@ -13,16 +12,12 @@ public enum EntryType {
         this.code = (byte) code;
     }
 
-    /** The number in the log. */
+    /** Returns the code that represents this type in the WAL and in peer messages. */
     public byte code() {
         return code;
     }
 
-    /**
-     * The type with this number.
-     *
-     * @throws IllegalArgumentException if there is none
-     */
+    /** Returns the type with this code, or throws {@link IllegalArgumentException} if there is none. */
     public static EntryType ofCode(byte code) {
         return switch (code) {
             case 0 -> NORMAL;

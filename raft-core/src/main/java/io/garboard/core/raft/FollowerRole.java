@@ -13,12 +13,15 @@ import io.garboard.core.raft.Message.TimeoutNow;
 import io.garboard.core.raft.Ready.ReadState;
 
 /**
- * Follows a leader, or waits for one (the paper, section 5.2). Learners are followers that never stand for election, and so
- * is a member that does not know of any membership yet.
+ * Follows a leader, or waits for one (Raft paper, section 5.2). Learners, and members that know no membership yet, are
+ * followers that never campaign.
  */
 final class FollowerRole extends Role {
 
-    /** Who should rather not lead gives all others the time to be elected; it may be the only one with the whole log. */
+    /**
+     * A member that avoids leadership campaigns only after this many election timeouts. It must campaign eventually,
+     * since it may have the only complete log.
+     */
     private static final int LAST_RESORT_TIMEOUTS = 5;
 
     private long leaderId;
@@ -60,7 +63,7 @@ final class FollowerRole extends Role {
         if (core.avoidsLeading()) {
             return LAST_RESORT_TIMEOUTS * electionTicks;
         }
-        // Pre-votes break ties, so the first attempt after a leader falls silent needs little spread.
+        // Pre-votes break ties, so the first timeout after the leader falls silent needs little randomization.
         int least = core.config().electionTicks();
         return leaderId != 0 && core.config().preVote() ? least + (electionTicks - least) / 4 : electionTicks;
     }
@@ -80,19 +83,19 @@ final class FollowerRole extends Role {
     public void on(AppendRequest request) {
         heardFromLeader(request);
         if (core.isInstalling()) {
-            // The log is about to begin anew; the leader asks again.
+            // A snapshot is about to replace the log. The leader will retry.
             return;
         }
         RaftLog log = core.log();
         if (request.previousIndex() < log.commitIndex()) {
-            // What is committed is the same on both sides.
+            // Committed entries must be identical on the leader and the follower.
             checkCommitted(request);
             long known = log.commitIndex() - request.previousIndex();
             if (known >= request.entries().size()) {
                 core.send(accept(request.from(), log.commitIndex()));
                 return;
             }
-            // A leader repeats entries until a slow disk lets this member acknowledge them, and adds the new ones.
+            // Skip the committed prefix. Until a slow disk acknowledges entries, the leader resends them with new ones.
             log.appendFromLeader(
                     request.entries().subList((int) known, request.entries().size()));
         } else if (!log.matches(request.previousIndex(), request.previousTerm())) {
@@ -107,7 +110,8 @@ final class FollowerRole extends Role {
     }
 
     /**
-     * A leader that lacks a committed entry was elected by a member that had lost it: the two must not go on side by side.
+     * Throws if the leader's log conflicts with an entry committed here. Such a leader was elected by a member that had
+     * lost the entry, and this member must not continue with diverged data.
      */
     private void checkCommitted(AppendRequest request) {
         checkCommitted(request.previousIndex(), request.previousTerm(), request.from());
@@ -140,7 +144,7 @@ final class FollowerRole extends Role {
         return new AppendResponse(core.id(), to, core.term(), true, index, 0, 0);
     }
 
-    /** The hint skips what cannot match: entries that are missing here, or of a later term than the leader's. */
+    /** Builds a rejection whose hint skips entries that are missing here, or have a later term than the leader's. */
     private AppendResponse reject(AppendRequest request) {
         RaftLog log = core.log();
         long hint = Math.min(request.previousIndex(), log.lastIndex());
@@ -158,7 +162,7 @@ final class FollowerRole extends Role {
                 core.takesSnapshot());
     }
 
-    /** Entries that match at one place match everywhere before it (the paper, section 5.3). */
+    /** Commits up to the given entry if it matches, since all earlier ones then match (Raft paper, section 5.3). */
     @Override
     public void on(CommitNotice notice) {
         heardFromLeader(notice);
@@ -171,7 +175,7 @@ final class FollowerRole extends Role {
     public void on(HeartbeatRequest request) {
         heardFromLeader(request);
         if (request.commitIndex() > core.log().lastIndex()) {
-            // It goes by what this member has acknowledged.
+            // The leader sends no commit index beyond what this member acknowledged, so the disk has lost entries.
             core.lost(new LogPosition(request.commitIndex(), request.term()));
         } else {
             core.log().commitTo(request.commitIndex());

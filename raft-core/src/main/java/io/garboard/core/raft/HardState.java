@@ -1,26 +1,25 @@
 package io.garboard.core.raft;
 
 /**
- * What must survive a crash beside the entries (the paper, figure 2: persistent state).
+ * The Raft state that must survive a crash, besides the entries (Raft paper, figure 2).
  *
- * @param votedFor who got this member's vote in {@code term}; 0 if nobody
- * @param commitIndex may lag behind: it can be found out again, so it alone is no reason to force, unless it
- *     makes a change of membership certain
- * @param missing where the log ended before its disk lost some of it; {@link LogPosition#START} if it has everything again.
- *     What is missing may be committed, so until then this member votes as if it had it, and needs more votes than
- *     others to lead
+ * @param votedFor the member that got this member's vote in {@code term}; 0 if none
+ * @param commitIndex may lag. It can be relearned, so a change needs no fsync unless it commits a membership change
+ * @param missing the end of the log before the disk lost entries; {@link LogPosition#START} if none are missing. Lost
+ *     entries may be committed, so until they are recovered this member votes as if it had them, and needs extra votes
+ *     to be elected
  */
 public record HardState(long term, long votedFor, long commitIndex, LogPosition missing) {
 
-    /** A member that has never taken part. */
+    /** The state of a new member. */
     public static final HardState INITIAL = new HardState(0, 0, 0);
 
-    /** Nothing is missing. */
+    /** Creates the state of a member that has lost no entries. */
     public HardState(long term, long votedFor, long commitIndex) {
         this(term, votedFor, commitIndex, LogPosition.START);
     }
 
-    /** Whether going from {@code previous} to this must be on disk before another member hears of it. */
+    /** Returns whether the change from {@code previous} must be fsynced before another member learns of it. */
     boolean mustForceAfter(HardState previous) {
         return term != previous.term || votedFor != previous.votedFor || previous.missing.isBefore(missing);
     }

@@ -1,6 +1,6 @@
 package io.garboard.core.raft;
 
-/** A bug: something that must always hold does not. The core's driver halts the member. */
+/** Thrown when a Raft invariant does not hold. The caller of {@link RaftCore} then halts the member. */
 public final class InvariantViolation extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
@@ -16,19 +16,19 @@ public final class InvariantViolation extends RuntimeException {
         this.divergence = divergence;
     }
 
-    /** Whether this member and its leader have committed different entries, which no restart can mend. */
+    /** Returns whether this member and its leader have committed different entries, which no restart can repair. */
     public boolean isDivergence() {
         return divergence;
     }
 
-    /** For the hot path: the message is formatted only on failure. */
+    /** Throws unless the condition holds. Formats the message only on failure, so it suits hot paths. */
     static void check(boolean holds, String format, long number) {
         if (!holds) {
             throw new InvariantViolation(format.replace("{}", Long.toString(number)));
         }
     }
 
-    /** Stays on in production: consensus that is wrong must stop, not go on. */
+    /** Throws unless the condition holds. Always enabled, because a member with broken consensus must stop. */
     static void check(boolean holds, String message) {
         if (!holds) {
             throw new InvariantViolation(message);

@@ -11,18 +11,18 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Leads: takes proposals, replicates them, and commits what a majority has (the paper, sections 5.3 and 5.4). Steps down
- * when it has not heard from a majority for an election timeout (the thesis, section 6.2).
+ * Accepts proposals, replicates them, and commits the entries that a majority has (Raft paper, sections 5.3 and 5.4).
+ * Steps down when it has not heard from a majority for an election timeout (Raft thesis, section 6.2).
  */
 final class LeaderRole extends Role {
 
-    /** A leader that is removed leads on for so long, without a vote of its own (the thesis, section 4.2.2). */
+    /** A removed leader keeps leading for this many ticks, without counting itself (Raft thesis, section 4.2.2). */
     private static final int TICKS_AFTER_REMOVAL = 2;
 
-    /** Followers that are silent for so long may have seen this member's port refuse them. */
+    /** A follower that is silent for this many ticks may have been refused a connection, and begun an election. */
     private static final int DOUBT_TICKS = 3;
 
-    /** How often a leader with a hung fsync tries to hand over, however recently it gave up the leadership. */
+    /** The election timeouts between transfer attempts by a leader whose fsync hangs. No backoff applies to them. */
     private static final int HUNG_RETRY_ELECTIONS = 3;
 
     private static final byte[] NO_COMMANDS = {};
@@ -33,16 +33,16 @@ final class LeaderRole extends Role {
     private final DiskLag diskLag;
     private List<Long> excludedSuccessors = List.of();
     private boolean quorumSilent;
-    /** The entry that this term was opened with. */
+    /** The index of the empty entry that this leader appended at the start of its term. */
     private long openingIndex;
 
-    /** There are entries, or there is a commit index, to tell everyone: once for all that happens in one step. */
+    /** Whether new entries await {@link #flush}, which sends everything from one step of the Raft loop together. */
     private boolean entriesUnsent;
 
     private boolean commitUnsent;
 
     private int ticks;
-    /** As of the last tick. */
+    /** The commit index at the last tick. */
     private long commitIndexAtTick;
 
     private int ticksSinceRemoved;
@@ -55,7 +55,7 @@ final class LeaderRole extends Role {
         this.diskLag = new DiskLag(core.log());
     }
 
-    /** Opens the term with an entry of its own: only with it can older entries be committed (the paper, section 5.4.2). */
+    /** Appends an empty entry, without which entries of earlier terms cannot commit (Raft paper, section 5.4.2). */
     void begin() {
         commitIndexAtTick = core.log().commitIndex();
         openingIndex = append(EntryType.NORMAL, NO_COMMANDS);
@@ -86,7 +86,7 @@ final class LeaderRole extends Role {
         replication.tick();
         quorumSilent = !replication.hasHeardQuorum(DOUBT_TICKS);
         if (!replication.hasHeardQuorum(electionTicks)) {
-            // They may still hear this member, and would wait for another election timeout.
+            // Name a successor: silent followers may still hear this member, and would wait another election timeout.
             resign(replication.mostAdvancedSilentVoter(electionTicks), LeadershipMove.QUORUM_LOST);
             return;
         }
@@ -97,7 +97,7 @@ final class LeaderRole extends Role {
             transfer.beginWithNext();
         }
         if (!core.membership().isVoter(core.id()) && ++ticksSinceRemoved >= TICKS_AFTER_REMOVAL) {
-            // Those that stay have had time to hear that the change is certain.
+            // The remaining members have had time to learn that the removal is committed.
             resign(replication.mostAdvancedVoter(), LeadershipMove.REMOVED);
             return;
         }
@@ -105,8 +105,9 @@ final class LeaderRole extends Role {
     }
 
     /**
-     * Hands over if the others commit much faster than this member fsyncs. They may be unable to commit at all, when one of them
-     * waits for a snapshot from this very disk; so a hung fsync is reason enough, if they are a majority.
+     * Transfers the leadership if the followers commit much faster than this member fsyncs. Also does so if the fsync
+     * hangs and a majority of other voters is reachable: they may be unable to commit at all, if one of them waits for
+     * a snapshot from this disk.
      */
     private void checkDisk(int electionTicks) {
         boolean slow = diskLag.tick(replication.highestVoterMatch()) >= electionTicks;
@@ -134,14 +135,14 @@ final class LeaderRole extends Role {
         excludedSuccessors = memberIds;
     }
 
-    /** This role ends. */
+    /** Called when this member stops leading. Reports the reason for a pending leadership transfer. */
     void deposed() {
         if (transfer.isUnderWay()) {
             core.moved(transfer.reason());
         }
     }
 
-    /** @param successor asked to take over; 0 for nobody */
+    /** Steps down, and asks {@code successor} to campaign immediately, unless it is 0. */
     void resign(long successor, LeadershipMove reason) {
         if (!transfer.isUnderWay()) {
             core.moved(reason);
@@ -154,18 +155,18 @@ final class LeaderRole extends Role {
 
     // ---- proposals and commit ----
 
-    /** Appends an entry and returns its index; 0 if this member cannot take it now. */
+    /** Appends an entry and returns its index; 0 if this member cannot accept proposals now. */
     long propose(EntryType type, byte[] data) {
         return mayPropose(type) ? append(type, data) : 0;
     }
 
     /**
-     * Whether {@link #propose} would take an entry of this type now.
+     * Returns whether {@link #propose} would accept an entry of this type now.
      *
-     * <p>While a change of membership is under way nothing is appended behind it: a leader that removes itself must not
-     * end up with a longer log than those that stay, who would need its vote and not get it. And there is no change
-     * before this term has committed something, so that no leader before it can still bring another change into the
-     * world from the same membership (the erratum to the thesis, section 4.1).
+     * <p>Nothing is appended after a pending membership change. Otherwise a leader that removes itself could have a
+     * longer log than the remaining members, which would need its vote and not get it. A membership change also waits
+     * until this term has committed an entry, so that an earlier leader cannot still commit a competing change (erratum
+     * to the Raft thesis, section 4.1).
      */
     boolean mayPropose(EntryType type) {
         return !transfer.isUnderWay()
@@ -174,7 +175,7 @@ final class LeaderRole extends Role {
                 && (type != EntryType.CONFIG || (hasCommittedInTerm() && appliesInTime()));
     }
 
-    /** Else everything behind a change would have to wait until all before it is applied. */
+    /** Returns whether applying keeps up. If not, a membership change would block proposals until it catches up. */
     private boolean appliesInTime() {
         return core.log().appliedIndex() >= commitIndexAtTick;
     }
@@ -191,7 +192,7 @@ final class LeaderRole extends Role {
         return entriesUnsent || commitUnsent;
     }
 
-    /** Sends what was put off to the end of a step. */
+    /** Sends the entries and the commit index that were deferred to the end of the Raft loop's step. */
     void flush() {
         if (commitUnsent) {
             replication.announceCommit();
@@ -202,7 +203,7 @@ final class LeaderRole extends Role {
         commitUnsent = false;
     }
 
-    /** Commits what a majority has, if it is of this term; what is before it goes with it (the paper, section 5.4.2). */
+    /** Commits up to the highest entry that a majority has, if it is of this term (Raft paper, section 5.4.2). */
     void commit() {
         RaftLog log = core.log();
         long index = quorumMatch();
@@ -228,7 +229,6 @@ final class LeaderRole extends Role {
                 : matches[matches.length - core.membership().quorum()];
     }
 
-    /** The core goes by another membership now. */
     void membershipChanged() {
         replication.matchMembership();
         transfer.membershipChanged();
@@ -247,7 +247,7 @@ final class LeaderRole extends Role {
         }
         progress.heardFrom();
         if (response.accepted() && response.index() > core.log().lastIndex()) {
-            // Its log is another one. It stops when it sees that; here it must not count.
+            // The follower's log has diverged, so its response must not count. It halts once it notices.
             return;
         }
         if (response.accepted()) {
@@ -270,12 +270,12 @@ final class LeaderRole extends Role {
             commit();
         }
         if (wasFull && core.log().commitIndex() == commitIndex) {
-            // It may have missed the news of a commit while nothing could be sent to it.
+            // The follower may have missed a commit while sending to it was paused.
             replication.sendOne(response.from(), progress);
         }
     }
 
-    /** The hint, lowered past entries whose term is later than the follower's there: they cannot match either. */
+    /** Returns the follower's hint index, lowered past entries whose term is too high to match the follower's log. */
     private long agreementBelow(AppendResponse response) {
         RaftLog log = core.log();
         long index = Math.min(response.hintIndex(), log.lastIndex());
@@ -292,7 +292,7 @@ final class LeaderRole extends Role {
             return;
         }
         progress.heardFrom();
-        // Each round of reads brings a response, and a member with a slow disk would be sent its backlog every time.
+        // Heartbeats for reads cause one resend per tick at most, or a slow follower would get its backlog per read.
         if (progress.takeTurn() || response.readContext() == 0) {
             resend(response.from(), progress);
         }
@@ -306,7 +306,7 @@ final class LeaderRole extends Role {
         if (progress.isSnapshotDelivered()) {
             replication.askAfterSnapshot(memberId);
         } else if (progress.match() < core.log().lastIndex() || progress.isProbing()) {
-            // Also one that seems to have everything: it may have been started anew with less.
+            // Probe even a follower that seems up to date: it may have restarted with a shorter log.
             replication.sendOne(memberId, progress);
         }
     }
@@ -360,10 +360,10 @@ final class LeaderRole extends Role {
                 && progress.match() >= commitIndexAtTick;
     }
 
-    /** Whether it was begun. */
+    /** Starts a leadership transfer, and returns whether it was started. */
     boolean transferLeadership(long toMemberId, LeadershipMove reason) {
         if (reason == LeadershipMove.SLOW_DISK && mayPropose(EntryType.NORMAL)) {
-            // The others' disks may have stalled since the last entry.
+            // Test the followers' disks with an empty entry: they may have stalled since the last one.
             append(EntryType.NORMAL, NO_COMMANDS);
         }
         return transfer.begin(toMemberId, reason);

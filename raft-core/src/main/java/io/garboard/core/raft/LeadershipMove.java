@@ -25,7 +25,7 @@ public enum LeadershipMove {
         return text;
     }
 
-    /** For logs and metrics. */
+    /** Returns the lower-case name used in logs and metrics. */
     public String label() {
         return name().toLowerCase(Locale.ROOT);
     }

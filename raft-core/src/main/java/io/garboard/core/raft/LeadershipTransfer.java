@@ -4,16 +4,16 @@ import io.garboard.core.raft.Message.TimeoutNow;
 import java.util.List;
 
 /**
- * A leader's transfer of the leadership to another voter (the thesis, section 3.10): nothing is proposed meanwhile, and
- * as soon as the successor has the whole log it is told to stand for election. Given up after an election timeout.
+ * Transfers the leadership to another voter (Raft thesis, section 3.10). Proposals are refused meanwhile, and the
+ * successor is told to campaign once it has the whole log. The transfer is canceled after an election timeout.
  *
- * <p>Confined to the core's thread. Invariant: the successor is a voter, and not this member.
+ * <p>Confined to the thread of {@link RaftCore}. Invariant: the successor is a voter other than this member.
  */
 final class LeadershipTransfer {
 
     private final RaftCore core;
     private final Replication replication;
-    /** 0 if nobody. */
+    /** The target of the transfer; 0 if no transfer is in progress. */
     private long successorId;
 
     private int ticks;
@@ -33,7 +33,7 @@ final class LeadershipTransfer {
         return reason;
     }
 
-    /** Whether it was begun. */
+    /** Starts a transfer. Returns false if the target is this member, or is not a voter. */
     boolean begin(long toMemberId, LeadershipMove why) {
         if (toMemberId == core.id() || !core.membership().isVoter(toMemberId)) {
             return false;
@@ -45,7 +45,7 @@ final class LeadershipTransfer {
         return true;
     }
 
-    /** To the voter with the longest log, then to the next, if nobody has taken it so far. */
+    /** Starts a transfer to the voter with the longest log. Each further call tries the next voter. */
     void beginWithNext() {
         List<Long> others = replication.votersByMatch();
         if (!others.isEmpty()) {
@@ -65,7 +65,7 @@ final class LeadershipTransfer {
         }
     }
 
-    /** The successor may have everything now. */
+    /** Tells the successor to campaign if it has caught up. */
     void complete() {
         Progress progress = successorId == 0 ? null : replication.progress(successorId);
         if (progress != null

@@ -3,28 +3,25 @@ package io.garboard.core.raft;
 import java.util.List;
 
 /**
- * The part of the log that has been written down, as the core reads it back. Called on the core's thread only.
+ * Read access to the written part of the log. Called only on the thread of {@link RaftCore}.
  *
- * <p>Holds the entries from {@link #firstIndex} to {@link #lastIndex}; below that it knows only the term of entry
- * {@code firstIndex - 1}, which log matching needs. A read that fails throws {@link java.io.UncheckedIOException}.
+ * <p>Holds the entries from {@link #firstIndex} to {@link #lastIndex}, and the term of entry {@code firstIndex - 1},
+ * which log matching needs. A failed read throws {@link java.io.UncheckedIOException}.
  */
 public interface LogReader {
 
-    /** The first entry it holds; {@code lastIndex() + 1} if it holds none. */
+    /** Returns the index of the first entry, or {@code lastIndex() + 1} if there are no entries. */
     long firstIndex();
 
-    /** The last entry it holds, or the one before {@link #firstIndex} if it holds none; 0 in an empty log. */
+    /** Returns the index of the last entry, or {@code firstIndex() - 1} if there are none, which is 0 in a new log. */
     long lastIndex();
 
-    /** The term of an entry from {@code firstIndex() - 1} to {@code lastIndex()}. */
+    /** Returns the entry's term. The index must be from {@code firstIndex() - 1} to {@code lastIndex()}. */
     long term(long index);
 
-    /** The type of an entry from {@code firstIndex()} to {@code lastIndex()}. */
+    /** Returns the entry's type. The index must be from {@code firstIndex()} to {@code lastIndex()}. */
     EntryType type(long index);
 
-    /**
-     * Reads entries from {@code from} up to and including {@code to}, at least one, and as many of them as fit into
-     * {@code bytesMax} of data.
-     */
+    /** Reads as many entries of the inclusive range as fit into {@code bytesMax} of data, but at least one. */
     List<Entry> entries(long from, long to, long bytesMax);
 }

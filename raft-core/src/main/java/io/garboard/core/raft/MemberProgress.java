@@ -1,22 +1,22 @@
 package io.garboard.core.raft;
 
 /**
- * What the leader knows of another member.
+ * The leader's view of another member's replication progress.
  *
- * @param matchIndex up to where its log is known to equal the leader's
- * @param recentlyActive whether it was heard from since the leader last checked that it has a majority
- * @param silentTicks since it was last heard from
+ * @param matchIndex the index up to which the member's log is known to match the leader's
+ * @param recentlyActive whether the member responded in the current or the previous election timeout interval
+ * @param silentTicks the ticks since the member last responded
  */
 public record MemberProgress(
         long memberId, boolean isLearner, long matchIndex, boolean recentlyActive, long silentTicks, State state) {
 
-    /** How the leader brings the member's log up to its own. */
+    /** The leader's replication mode for the member. */
     public enum State {
-        /** It is not known where the logs agree: one message at a time. */
+        /** The leader does not know where the logs match, and sends one message at a time. */
         PROBE,
-        /** They agree: messages are sent ahead of their answers. */
+        /** The logs match, and the leader pipelines messages without waiting for responses. */
         REPLICATE,
-        /** The entries that the member lacks are gone: it needs a snapshot. */
+        /** The leader no longer has the entries that the member lacks, so the member needs a snapshot. */
         SNAPSHOT
     }
 }

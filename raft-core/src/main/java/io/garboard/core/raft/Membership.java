@@ -3,13 +3,13 @@ package io.garboard.core.raft;
 import java.util.List;
 
 /**
- * Who takes part, by member id. Voters count towards majorities; learners are replicated to and count for nothing.
+ * The IDs of a cluster's members. Voters count towards the quorum; learners only receive the log.
  *
- * <p>Both lists are ascending and free of duplicates, so equal memberships are {@code equal}.
+ * <p>Both lists are sorted and free of duplicates, so {@code equals} compares them as sets.
  */
 public record Membership(List<Long> voters, List<Long> learners) {
 
-    /** Nobody: what a member knows before it has applied its first configuration entry. */
+    /** The membership before a member has applied its first configuration entry. */
     public static final Membership EMPTY = new Membership(List.of(), List.of());
 
     public Membership {

@@ -3,9 +3,9 @@ package io.garboard.core.raft;
 import java.util.List;
 
 /**
- * What members say to each other. Messages may be lost, delayed, repeated and reordered.
+ * A Raft message between members. Messages may be lost, delayed, duplicated and reordered.
  *
- * <p>Every message carries the sender's term, except where its record says otherwise.
+ * <p>Every message carries the sender's term, unless its type documents otherwise.
  */
 public sealed interface Message {
 
@@ -18,7 +18,7 @@ public sealed interface Message {
     /** Calls the handler's method for this kind of message. */
     void deliverTo(Handler handler);
 
-    /** One method a message. */
+    /** A visitor with one method for each message type. */
     interface Handler {
         void on(VoteRequest request);
 
@@ -47,28 +47,28 @@ public sealed interface Message {
         void on(SnapshotReady message);
     }
 
-    /** Whether only the leader of {@link #term} can have sent it. */
+    /** Returns whether only the leader of {@link #term} can have sent this message. */
     default boolean isFromLeader() {
         return false;
     }
 
-    /** Whether it must wait until an earlier change of the sender's term or vote is on disk. */
+    /** Returns whether this message must wait until an earlier change of the sender's term or vote is fsynced. */
     default boolean needsDurableState() {
-        // These promise nothing, and let a member with a slow disk follow a new leader.
+        // These two types promise nothing durable. Sending them early lets a slow member follow a new leader.
         return !(this instanceof HeartbeatResponse || this instanceof ReadIndexRequest);
     }
 
-    /** Whether the sender's log up to here must be on its disk before this may leave. */
+    /** Returns whether the sender must fsync the entries appended so far before it sends this message. */
     default boolean needsDurableLog() {
         return false;
     }
 
     /**
-     * Asks for a vote (the paper, section 5.2), or, as a pre-vote, whether there would be one (the thesis, section 9.6).
+     * Requests a vote (Raft paper, section 5.2) or a pre-vote (Raft thesis, section 9.6).
      *
-     * @param term the term to be elected for; for a pre-vote the one after the sender's own
-     * @param lastIndex the candidate's last entry, with {@code lastTerm}
-     * @param transfer the leader itself asked for this election, so its being alive is no objection
+     * @param term the term of the election; for a pre-vote, the sender's term plus one
+     * @param lastIndex the index of the candidate's last entry, whose term is {@code lastTerm}
+     * @param transfer whether the leader requested this election, so that a live leader is no reason to refuse
      */
     record VoteRequest(long from, long to, long term, boolean preVote, long lastIndex, long lastTerm, boolean transfer)
             implements Message {
@@ -78,7 +78,7 @@ public sealed interface Message {
         }
     }
 
-    /** Answers a {@link VoteRequest}. A pre-vote that is granted carries the term that was asked for. */
+    /** The response to a {@link VoteRequest}. A granted pre-vote carries the request's term. */
     record VoteResponse(long from, long to, long term, boolean preVote, boolean granted) implements Message {
         @Override
         public void deliverTo(Handler handler) {
@@ -87,10 +87,10 @@ public sealed interface Message {
     }
 
     /**
-     * Replicates entries (the paper, section 5.3).
+     * Replicates entries (Raft paper, section 5.3).
      *
-     * @param previousIndex the entry before the first of {@code entries}, with {@code previousTerm}
-     * @param commitIndex the leader's
+     * @param previousIndex the index of the entry before {@code entries}, whose term is {@code previousTerm}
+     * @param commitIndex the leader's commit index
      */
     record AppendRequest(
             long from, long to, long term, long previousIndex, long previousTerm, List<Entry> entries, long commitIndex)
@@ -107,12 +107,12 @@ public sealed interface Message {
     }
 
     /**
-     * Answers an {@link AppendRequest}.
+     * The response to an {@link AppendRequest}.
      *
-     * @param index accepted: the follower's log equals the leader's up to here; rejected: the {@code previousIndex} that
-     *     did not match
-     * @param hintIndex rejected: an index at or below which the logs may match, with the follower's {@code hintTerm} there
-     * @param takesSnapshot rejected: a snapshot is coming in or being built, so that another would be of no use now
+     * @param index if accepted, the index up to which the logs match; otherwise the rejected {@code previousIndex}
+     * @param hintIndex if rejected, the highest index at which the logs may match; {@code hintTerm} is the follower's
+     *     term there
+     * @param takesSnapshot if rejected, whether the follower is receiving or loading a snapshot, and so needs no other
      */
     record AppendResponse(
             long from,
@@ -125,7 +125,7 @@ public sealed interface Message {
             boolean takesSnapshot)
             implements Message {
 
-        /** From a follower that takes no snapshot. */
+        /** Creates the response of a follower that is not receiving a snapshot. */
         public AppendResponse(
                 long from, long to, long term, boolean accepted, long index, long hintIndex, long hintTerm) {
             this(from, to, term, accepted, index, hintIndex, hintTerm, false);
@@ -141,17 +141,17 @@ public sealed interface Message {
             return accepted;
         }
 
-        /** Whether the receiver learns nothing more from {@code earlier}. */
+        /** Returns whether this response makes {@code earlier} redundant. */
         public boolean includes(AppendResponse earlier) {
             return accepted && earlier.accepted && to == earlier.to && term == earlier.term && index >= earlier.index;
         }
     }
 
     /**
-     * Tells what is committed now, when no entries go out that could say it. It is not answered: if it is lost, the next
-     * entries or heartbeat make up for it.
+     * Announces a new commit index when there are no entries to carry it. It has no response: if it is lost, the next
+     * append or heartbeat carries the index.
      *
-     * @param commitIndex the leader's, with {@code commitTerm} there: a follower that has that very entry has all before it
+     * @param commitIndex the leader's commit index; a follower with {@code commitTerm} there has all earlier entries
      */
     record CommitNotice(long from, long to, long term, long commitIndex, long commitTerm) implements Message {
         @Override
@@ -166,9 +166,9 @@ public sealed interface Message {
     }
 
     /**
-     * Tells that the leader is alive.
+     * Shows a follower that the leader is alive.
      *
-     * @param commitIndex never beyond what the receiver is known to have
+     * @param commitIndex the commit index, capped at the last entry that the receiver is known to have
      * @param readContext the latest read index request that waits for a majority; 0 if none does
      */
     record HeartbeatRequest(long from, long to, long term, long commitIndex, long readContext) implements Message {
@@ -183,7 +183,7 @@ public sealed interface Message {
         }
     }
 
-    /** Answers a {@link HeartbeatRequest} with its context. */
+    /** The response to a {@link HeartbeatRequest}, which echoes its {@code readContext}. */
     record HeartbeatResponse(long from, long to, long term, long readContext) implements Message {
         @Override
         public void deliverTo(Handler handler) {
@@ -191,7 +191,7 @@ public sealed interface Message {
         }
     }
 
-    /** A follower asks the leader for a read index (the thesis, section 6.4). */
+    /** A follower's request to the leader for a read index (Raft thesis, section 6.4). */
     record ReadIndexRequest(long from, long to, long term, long context) implements Message {
         @Override
         public void deliverTo(Handler handler) {
@@ -199,7 +199,6 @@ public sealed interface Message {
         }
     }
 
-    /** Answers a {@link ReadIndexRequest}. */
     record ReadIndexResponse(long from, long to, long term, long context, long index) implements Message {
         @Override
         public void deliverTo(Handler handler) {
@@ -212,7 +211,7 @@ public sealed interface Message {
         }
     }
 
-    /** The leader asks the receiver to stand for election at once (the thesis, section 3.10). */
+    /** The leader's request that the receiver campaign immediately (Raft thesis, section 3.10). */
     record TimeoutNow(long from, long to, long term) implements Message {
         @Override
         public void deliverTo(Handler handler) {
@@ -226,11 +225,11 @@ public sealed interface Message {
     }
 
     /**
-     * A member that does not lead sends what was proposed on it to the leader of {@link #term}, who puts it into an entry
-     * of that very term or never. The node deals with it; the core does not.
+     * Forwards a proposal to the leader of {@link #term}, which appends it in that term or never. Handled by the
+     * {@code node} package, not by {@link RaftCore}.
      *
-     * @param sequence numbers the sender's groups since it was started, ascending
-     * @param proposed the entry to be, with neither index nor term (both 0)
+     * @param sequence the number of this batch of commands, ascending since the sender started
+     * @param proposed the proposed entry, with index and term 0
      */
     record ProposeRequest(long from, long to, long term, long sequence, Entry proposed) implements Message {
         @Override
@@ -240,8 +239,8 @@ public sealed interface Message {
     }
 
     /**
-     * Answers a {@link ProposeRequest} that its receiver has not put into the log and never will: it does not lead in
-     * that term, or has no room. The node deals with it.
+     * Reports that a {@link ProposeRequest} was not appended and never will be, because its receiver does not lead in
+     * that term or has no room. Handled by the {@code node} package.
      */
     record ProposalDropped(long from, long to, long term, long sequence) implements Message {
         @Override
@@ -251,11 +250,11 @@ public sealed interface Message {
     }
 
     /**
-     * A snapshot that came from the leader stands ready on this member's disk: a message of the member to itself, never on
-     * the way between two. It is of use in any term, since what is in a snapshot is committed.
+     * Reports that a received snapshot is ready to be installed. This message is local, and never crosses the network.
+     * It is valid in any term, since a snapshot holds only committed entries.
      *
-     * @param from the leader that sent the snapshot, with its {@code term} then
-     * @param index the last entry that is in the snapshot, with {@code snapshotTerm} and the membership as of it
+     * @param from the leader that sent the snapshot; {@code term} is its term at that time
+     * @param index the snapshot's last entry; {@code snapshotTerm} and {@code membership} are as of that entry
      */
     record SnapshotReady(long from, long to, long term, long index, long snapshotTerm, Membership membership)
             implements Message {

@@ -4,17 +4,18 @@ import io.garboard.core.raft.MemberProgress.State;
 import java.util.ArrayDeque;
 
 /**
- * What the leader knows of one other member's log.
+ * The leader's view of one follower's log.
  *
- * <p>Three states. Probing: it is not known where the logs agree, so one message at a time is sent. Replicating: they agree
- * up to {@code match}, so messages are sent ahead of their answers, bounded in number and bytes. Snapshot: the entries that
- * the member lacks are gone, so it is sent a snapshot and no entries; it says by itself when it has installed that.
+ * <p>In {@code PROBE}, the leader does not know where the logs match, and sends one message at a time. In
+ * {@code REPLICATE}, they match up to {@code match}, and messages are pipelined, bounded in number and bytes. In
+ * {@code SNAPSHOT}, the leader no longer has the needed entries, and waits for the follower to report an installed
+ * snapshot.
  *
  * <p>Invariant: {@code match < next}.
  */
 final class Progress {
 
-    /** A message on the way. */
+    /** An append request in flight. */
     private record Sent(long lastIndex, long bytes) {}
 
     private final int inflightMax;
@@ -23,21 +24,21 @@ final class Progress {
     private long match;
     private long next;
     private State state = State.PROBE;
-    /** While probing: a message is on its way, and nothing is sent until it is answered or a heartbeat is. */
+    /** Whether a probe is in flight. No more appends are sent until the follower responds to it or to a heartbeat. */
     private boolean probeSent;
-    /** While replicating: the messages that have not been answered, ascending. */
+    /** The unacknowledged append requests in state {@code REPLICATE}, oldest first. */
     private final ArrayDeque<Sent> inflight = new ArrayDeque<>();
 
     private long inflightBytes;
-    /** While in need of a snapshot: it is with the member, who is busy with it. */
+    /** In state {@code SNAPSHOT}, whether the follower has the snapshot and is still processing it. */
     private boolean snapshotDelivered;
 
     private int ticksSinceDelivered;
-    /** What it said last: it is busy with a snapshot, of this leader or an earlier one. */
+    /** Whether the follower last reported that it is processing a snapshot, from this leader or an earlier one. */
     private boolean takesSnapshot;
-    /** Heard from since the leader last checked its quorum. */
+    /** Whether the follower has responded in the current election timeout interval. */
     private boolean recentlyActive;
-    /** The same for the time before. */
+    /** Whether the follower responded in the previous election timeout interval. */
     private boolean activeBefore;
 
     private long silentTicks;
@@ -61,7 +62,7 @@ final class Progress {
         return silentTicks;
     }
 
-    /** True once a tick. */
+    /** Returns true at most once per tick, to limit the rate of resends. */
     boolean takeTurn() {
         boolean had = hasTurn;
         hasTurn = false;
@@ -73,7 +74,7 @@ final class Progress {
         recentlyActive = true;
     }
 
-    /** Heard from since the leader's last check of its quorum but one. */
+    /** Returns whether the follower has responded in the current or the previous election timeout interval. */
     boolean isActive() {
         return recentlyActive || activeBefore;
     }
@@ -91,7 +92,7 @@ final class Progress {
         return state == State.PROBE;
     }
 
-    /** What was sent ahead of its answers may be lost; and a member that was there may have been started anew. */
+    /** Falls back to probing, since messages in flight may be lost, and the follower may have restarted. */
     void unreachable(long logStart) {
         if (state == State.REPLICATE) {
             startProbing(match + 1);
@@ -108,7 +109,7 @@ final class Progress {
         };
     }
 
-    /** A message with entries up to {@code lastIndex} (none if that is {@code next - 1}) goes out. */
+    /** Records an append request with entries up to {@code lastIndex}, which is {@code next - 1} if it is empty. */
     void sent(long lastIndex, long bytes) {
         if (isProbing()) {
             probeSent = true;
@@ -122,9 +123,9 @@ final class Progress {
     // ---- snapshots ----
 
     /**
-     * Sends nothing until the member has a snapshot installed.
+     * Pauses replication until the follower has installed a snapshot.
      *
-     * @return whether one must be sent: not to a member that is busy with one already
+     * @return whether a snapshot must be sent; false if the follower is already processing one
      */
     boolean awaitSnapshot() {
         state = State.SNAPSHOT;
@@ -134,7 +135,7 @@ final class Progress {
         return !takesSnapshot;
     }
 
-    /** A snapshot was sent, or could not be. */
+    /** Records whether a snapshot was delivered. Falls back to probing if it was not. */
     void snapshotSent(boolean delivered, long logStart) {
         if (state != State.SNAPSHOT) {
             return;
@@ -148,19 +149,19 @@ final class Progress {
     }
 
     /**
-     * Asks whether the entries that are there may do by now, before another snapshot is sent: the member may have one
-     * installed of which it could not tell, and then refuses any that says no more.
+     * Probes whether the remaining log suffices, before another snapshot is sent. The follower may have installed a
+     * snapshot without being able to report it, and would then decline any that is not newer.
      */
     private void probeAfterSnapshot(long logStart) {
         startProbing(Math.max(match + 1, logStart));
     }
 
-    /** Whether the member has got a snapshot that it may have installed without our hearing of it. */
+    /** Returns whether the follower has a snapshot whose installation it has not reported yet. */
     boolean isSnapshotDelivered() {
         return state == State.SNAPSHOT && snapshotDelivered;
     }
 
-    /** A member that does nothing with its snapshot for so long gets another one. */
+    /** Counts a tick. Falls back to probing if a delivered snapshot is not installed within {@code patienceTicks}. */
     void tick(int patienceTicks, long logStart) {
         silentTicks++;
         hasTurn = true;
@@ -169,9 +170,9 @@ final class Progress {
         }
     }
 
-    // ---- answers ----
+    // ---- responses ----
 
-    /** The answer to a heartbeat: the member is there, so a message that was lost is made up for. */
+    /** Allows one more append after a heartbeat response, in case an earlier append was lost. */
     void resume() {
         probeSent = false;
         if (state == State.REPLICATE && !maySend()) {
@@ -180,10 +181,9 @@ final class Progress {
     }
 
     /**
-     * The member has everything up to {@code index}.
+     * Records that the follower has all entries up to {@code index}, and returns whether the match index advanced.
      *
-     * @param logStart where the entries begin that the leader still has
-     * @return whether that is news
+     * @param logStart the first index in the leader's log
      */
     boolean accepted(long index, long logStart) {
         while (!inflight.isEmpty() && inflight.getFirst().lastIndex <= index) {
@@ -204,10 +204,10 @@ final class Progress {
     }
 
     /**
-     * The member has no entry that matches at {@code rejectedIndex}; it may match at {@code hintIndex} or below.
+     * Records that the follower's log does not match at {@code rejectedIndex}, but may at {@code hintIndex} or below.
      *
-     * @param busy whether it takes a snapshot; if not, whatever was delivered to it has come to nothing
-     * @return whether the answer is to the latest message, so that there is something to do
+     * @param busy whether the follower is processing a snapshot; if not, a delivered snapshot has failed
+     * @return whether to send a new probe; false if the response is stale
      */
     boolean rejected(long rejectedIndex, long hintIndex, boolean busy, long logStart) {
         takesSnapshot = busy;
@@ -225,7 +225,7 @@ final class Progress {
             return false;
         }
         if (hintIndex < match) {
-            // What it acknowledged is gone from its disk. If this is an old answer, the next one sets it right.
+            // The follower has lost acknowledged entries. If this response is only stale, the next corrects match.
             match = 0;
         }
         startProbing(isProbing() ? Math.min(rejectedIndex, hintIndex + 1) : match + 1);

@@ -1,15 +1,15 @@
 package io.garboard.core.raft;
 
 /**
- * How a core behaves. Time is counted in ticks; one tick is the heartbeat interval.
+ * The settings of a {@link RaftCore}. Time is counted in ticks; one tick is the heartbeat interval.
  *
- * @param memberId not 0
- * @param electionTicks a follower that hears of no leader for this long, up to twice as long by lot, stands for election;
- *     a leader that hears of no majority for this long steps down
- * @param preVote whether to ask before standing for election (the thesis, section 9.6)
- * @param appendBytesMax entries in one message; a single larger one still goes out
- * @param inflightAppendsMax messages on the way to one follower before its answers are waited for
- * @param inflightBytesMax the same in bytes of entries; also what is read from disk for a slow follower at a time
+ * @param memberId this member's ID, which must not be 0
+ * @param electionTicks the election timeout. A follower campaigns after a random one to two timeouts without a leader,
+ *     and a leader steps down after one without a majority
+ * @param preVote whether a pre-vote precedes an election (Raft thesis, section 9.6)
+ * @param appendBytesMax the most entry bytes in one message; a single larger entry is still sent
+ * @param inflightAppendsMax the most unacknowledged append requests for one follower
+ * @param inflightBytesMax the most unacknowledged entry bytes for one follower, which also bounds disk reads for it
  */
 public record RaftConfig(
         long memberId,

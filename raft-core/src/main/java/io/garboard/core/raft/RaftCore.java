@@ -12,13 +12,13 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One member's consensus: events in ({@link #step}, {@link #tick}, {@link #propose}, …), a {@link Ready} out. It does no
- * I/O and knows no time but ticks, so a run is determined by its events and its random source.
+ * One member's Raft state machine. It consumes events ({@link #step}, {@link #tick}, {@link #propose}, …) and produces
+ * a {@link Ready}. It has no I/O and no clock, so its events and its random source determine a run.
  *
- * <p>Confined to one thread. A cluster of one takes the same way as any other: it is a majority by itself, and counts
- * itself only when its own disk has the entry.
+ * <p>Confined to one thread. A single member takes the same code path as a cluster: it is its own majority, and counts
+ * itself only once it has fsynced the entry.
  *
- * <p>Source: the paper; the thesis for membership (chapter 4), reads (section 6.4), pre-vote (9.6), transfer (3.10).
+ * <p>Source: the Raft paper; the Raft thesis for membership (chapter 4), reads (6.4), pre-vote (9.6), transfer (3.10).
  */
 public final class RaftCore {
 
@@ -42,16 +42,14 @@ public final class RaftCore {
     private final ArrayDeque<LeadershipMove> moves = new ArrayDeque<>();
     private final ArrayDeque<VoteRefusal> refusals = new ArrayDeque<>();
 
-    /** The latest distinct refusals. A candidate repeats its pre-vote at every election timeout. */
+    /** The latest distinct vote refusals, kept to suppress duplicates: a candidate retries at every timeout. */
     private final ArrayDeque<VoteRefusal> recentRefusals = new ArrayDeque<>();
 
     /**
-     * Takes up where a member left off; {@link #tick} sets it going.
+     * Resumes from a member's persisted state. {@link #tick} starts the state machine.
      *
-     * @param log what the disk holds, from at the latest {@code appliedIndex + 1} on
-     * @param hardState what the disk holds
-     * @param membership as of {@code appliedIndex}
-     * @param appliedIndex the state machine's
+     * @param log the log on disk, which must start at or before {@code appliedIndex + 1}
+     * @param membership the membership as of {@code appliedIndex}
      */
     public RaftCore(
             RaftConfig config,
@@ -72,7 +70,7 @@ public final class RaftCore {
 
     // ---- events ----
 
-    /** One heartbeat interval has passed. */
+    /** Advances time by one heartbeat interval. */
     public void tick() {
         yields.tick();
         if (!campaignIfAlone()) {
@@ -80,7 +78,7 @@ public final class RaftCore {
         }
     }
 
-    /** A message came from another member. */
+    /** Processes a message addressed to this member. */
     public void step(Message message) {
         check(message.to() == id(), "a message for another member");
         if (message instanceof SnapshotReady snapshot) {
@@ -91,43 +89,42 @@ public final class RaftCore {
     }
 
     /**
-     * Appends an entry, if this member leads, is not transferring the leadership and has no change of membership under
-     * way; for such a change, an entry of this term must be committed, too.
+     * Appends an entry if this member leads, and no leadership transfer or membership change is in progress. A
+     * membership change also requires a committed entry of this term.
      *
-     * @param data kept, not copied
-     * @return the index of the entry, in the current term; 0 if it was not taken
+     * @param data retained, not copied
+     * @return the index of the entry, which has the current term; 0 if the proposal was refused
      */
     public long propose(EntryType type, byte[] data) {
         return termState.role() instanceof LeaderRole leader ? leader.propose(type, data) : 0;
     }
 
-    /** Whether {@link #propose} would take an entry of this type now. */
+    /** Returns whether {@link #propose} would accept an entry of this type now. */
     public boolean mayPropose(EntryType type) {
         return termState.role() instanceof LeaderRole leader && leader.mayPropose(type);
     }
 
     /**
-     * Asks for a read index. The answer comes in {@link Ready#readStates} with the same context, or, if messages are lost
-     * or the leader changes, never.
+     * Requests a read index. The result appears in {@link Ready#readStates} with the same context, which must not be 0.
+     * There is no result if messages are lost or the leader changes.
      *
-     * @param context not 0
-     * @return whether it was begun; not without a leader
+     * @return false if there is no leader to ask
      */
     public boolean readIndex(long context) {
         return termState.role().readIndex(context);
     }
 
     /**
-     * Transfers the leadership to another voter, once that has the whole log; proposals are refused meanwhile. Given up
-     * after an election timeout.
+     * Transfers the leadership to another voter, once that voter has the whole log. Proposals are refused meanwhile.
+     * The transfer is canceled after an election timeout.
      *
-     * @return whether it was begun: not unless this member leads and the other is a voter
+     * @return whether the transfer started, which requires that this member leads and the target is another voter
      */
     public boolean transferLeadership(long toMemberId, LeadershipMove reason) {
         return termState.role() instanceof LeaderRole leader && leader.transferLeadership(toMemberId, reason);
     }
 
-    /** The same, but only to a voter that keeps up, and not if this member has done so lately. */
+    /** Transfers the leadership, but only if the target keeps up and this member has not given it up recently. */
     public void yieldLeadership(long toMemberId, LeadershipMove reason) {
         if (yields.allowsYield()
                 && termState.role() instanceof LeaderRole leader
@@ -137,7 +134,10 @@ public final class RaftCore {
         }
     }
 
-    /** Steps down, and asks a voter to stand at once with the log that it has. Not if this member has yielded lately. */
+    /**
+     * Steps down, and asks the voter to campaign immediately, without waiting for it to catch up. Does nothing if this
+     * member has given up the leadership recently.
+     */
     public void resignTo(long memberId) {
         if (yields.allowsYield() && termState.role() instanceof LeaderRole leader && membership.isVoter(memberId)) {
             yields.yielded();
@@ -145,7 +145,7 @@ public final class RaftCore {
         }
     }
 
-    /** The voters that this leader must not hand over to because of its disk, until it is told otherwise. */
+    /** Sets the voters that this leader must not choose as its successor when its own disk is slow. */
     public void excludeSuccessors(List<Long> memberIds) {
         if (termState.role() instanceof LeaderRole leader) {
             leader.excludeSuccessors(memberIds);
@@ -157,7 +157,7 @@ public final class RaftCore {
         return termState.role() instanceof LeaderRole leader && leader.isInDoubt();
     }
 
-    /** The next move of the leadership that this member has to report; null if there is none. */
+    /** Removes and returns the reason for the next unreported leadership change; null if there is none. */
     public @Nullable LeadershipMove takeMove() {
         return moves.poll();
     }
@@ -166,7 +166,7 @@ public final class RaftCore {
         moves.add(reason);
     }
 
-    /** The next refused vote that this member has to report; null if there is none. The oldest are dropped if nobody asks. */
+    /** Removes and returns the next unreported vote refusal, or null. The oldest are dropped if the queue fills. */
     public @Nullable VoteRefusal takeRefusal() {
         return refusals.poll();
     }
@@ -184,8 +184,8 @@ public final class RaftCore {
     }
 
     /**
-     * A member's connection closed and a new one was refused. If it led, the pre-vote begins at once. That succeeds only if a
-     * majority has lost the leader too.
+     * Reports that a member's connection closed and a new one was refused. If that member was the leader, a pre-vote
+     * starts immediately, which succeeds only if a majority has lost the leader too.
      */
     public void exited(long memberId) {
         if (role() != RoleKind.FOLLOWER || leaderId() != memberId) {
@@ -198,21 +198,19 @@ public final class RaftCore {
         }
     }
 
-    /** Whether an fsync is taking so long that this member could not record its own candidacy. */
+    /** Sets whether a WAL fsync is stalled. If so, this member does not campaign, as it cannot persist its vote. */
     public void walStalled(boolean on) {
         walStalled = on;
     }
 
-    /** A snapshot for a follower was delivered, or could not be: the answer to {@link Ready#needSnapshot}. */
+    /** Reports whether a snapshot that {@link Ready#needSnapshot} requested was delivered to the follower. */
     public void snapshotSent(long memberId, boolean delivered) {
         if (termState.role() instanceof LeaderRole leader) {
             leader.replication.snapshotSent(memberId, delivered);
         }
     }
 
-    /**
-     * The snapshot of {@link Ready#snapshot} is installed, and the log on disk holds nothing and begins after it.
-     */
+    /** Reports that {@link Ready#snapshot} is installed, and that the WAL is empty and starts after the snapshot. */
     public void installed() {
         SnapshotInstall snapshot = installation.end();
         log.restartAfter(snapshot.index());
@@ -220,7 +218,7 @@ public final class RaftCore {
         termState.role().installed();
     }
 
-    /** Whether a snapshot is coming in or being built: a leader that knows does not send another meanwhile. */
+    /** Sets whether a snapshot is being received or loaded. The leader is told, so that it sends no other. */
     public void takesSnapshot(boolean on) {
         takesSnapshot = on;
     }
@@ -230,9 +228,8 @@ public final class RaftCore {
     }
 
     /**
-     * Whether this member should rather not lead, because it could not do what a leader is for: if it leads, it transfers
-     * the leadership to one after the other until somebody takes it, and it stands for election only when nobody else has
-     * for long.
+     * Sets whether this member avoids leadership because it cannot do a leader's work. As leader, it then tries to
+     * transfer to each voter in turn. As follower, it campaigns only after a long time without a leader.
      */
     public void avoidLeading(boolean on) {
         avoidsLeading = on;
@@ -242,18 +239,14 @@ public final class RaftCore {
         return avoidsLeading;
     }
 
-    /** What was sent to this member last may be lost: the leader finds out anew what it has. */
+    /** Reports that recent messages to the member may be lost, so that a leader probes the member's log again. */
     public void unreachable(long memberId) {
         if (termState.role() instanceof LeaderRole leader) {
             leader.replication.unreachable(memberId);
         }
     }
 
-    /**
-     * The disk has everything up to this entry, and what else was in its {@link Ready}.
-     *
-     * @param term the entry's
-     */
+    /** Reports that the log is fsynced up to this entry, along with the rest of the entry's {@link Ready}. */
     public void persisted(long index, long term) {
         log.persisted(index, term);
         if (termState.role() instanceof LeaderRole leader) {
@@ -261,7 +254,7 @@ public final class RaftCore {
         }
     }
 
-    /** The disk has a hard state with this commit index. */
+    /** Reports that a hard state with this commit index is on disk. */
     public void persistedCommit(long index) {
         log.persistedCommit(index);
     }
@@ -271,13 +264,13 @@ public final class RaftCore {
         return Math.min(log.commitIndex(), log.persistedIndex());
     }
 
-    /** The state machine has applied everything up to {@code index}. */
+    /** Reports that the state machine has applied all entries up to {@code index}. */
     public void applied(long index) {
         log.applied(index);
         campaignIfAlone();
     }
 
-    /** The state machine has applied a change of membership: goes by this one from now on. */
+    /** Switches to a membership that the state machine has just applied. */
     public void changeMembership(Membership changed) {
         membership = changed;
         if (termState.role() instanceof LeaderRole leader) {
@@ -286,9 +279,9 @@ public final class RaftCore {
         campaignIfAlone();
     }
 
-    // ---- what to do ----
+    // ---- output ----
 
-    /** Whether {@link #ready} has anything to say, apart from committed entries. */
+    /** Returns whether {@link #ready} has any work other than committed entries. */
     public boolean hasReady() {
         return !ready.isEmpty()
                 || (termState.role() instanceof LeaderRole leader && leader.hasUnsent())
@@ -297,15 +290,15 @@ public final class RaftCore {
                 || installation.hasUntaken();
     }
 
-    /** Whether there are committed entries that have not been handed out. */
+    /** Returns whether {@link #ready} has committed entries to apply. */
     public boolean hasCommitted() {
         return !installation.isUnderWay() && log.hasCommitted();
     }
 
     /**
-     * Takes out what is to be done now; see {@link Ready} for the order.
+     * Removes and returns the pending work. {@link Ready} describes the order in which to do it.
      *
-     * @param committedBytesMax how much data to hand to the state machine, at least one entry; 0 for none
+     * @param committedBytesMax the size limit for committed entries, which the first may exceed; 0 to get none
      */
     public Ready ready(long committedBytesMax) {
         if (termState.role() instanceof LeaderRole leader) {
@@ -318,9 +311,9 @@ public final class RaftCore {
         return ready.take(now, log.hasCommittedUnappliedConfig(), entries, installation.take(), committed);
     }
 
-    // ---- how it stands ----
+    // ---- status ----
 
-    /** Whether the disk has lost entries that this member may have acknowledged, and that it does not have again. */
+    /** Returns whether the disk has lost possibly acknowledged entries that this member has not yet recovered. */
     public boolean lacksEntries() {
         return !missing().equals(LogPosition.START);
     }
@@ -333,7 +326,7 @@ public final class RaftCore {
         return termState.term();
     }
 
-    /** Who leads; 0 if unknown. */
+    /** Returns the leader's ID, or 0 if it is unknown. */
     public long leaderId() {
         return termState.role().leaderId();
     }
@@ -351,20 +344,18 @@ public final class RaftCore {
         return membership;
     }
 
-    /** How the other members stand, ascending by id; empty unless this member leads. */
+    /** Returns the other members' replication progress, sorted by ID; empty unless this member leads. */
     public List<MemberProgress> progress() {
         return termState.role() instanceof LeaderRole leader ? leader.replication.progress() : List.of();
     }
 
-    /** Whether this member alone is a majority. */
     private boolean isSoleVoter() {
         return membership.voters().size() == 1 && membership.isVoter(id());
     }
 
     /**
-     * Whether what this member has applied is at any time all that anybody could have seen, without asking anybody: it
-     * leads, there is no other member, not even a learner that could be ahead with applying, and it has found out what
-     * earlier terms committed.
+     * Returns whether the applied state can serve linearizable reads without a read index. This member must lead, have
+     * committed an entry of its term, and be the only member, since even a learner could apply entries earlier.
      */
     public boolean mayReadLocally() {
         return role() == RoleKind.LEADER
@@ -391,7 +382,7 @@ public final class RaftCore {
         return termState;
     }
 
-    /** The election timeout, lengthened by lot so that members rarely stand at the same time (the paper, section 5.2). */
+    /** Returns a randomized election timeout, so that members rarely campaign at once (Raft paper, section 5.2). */
     int drawElectionTicks() {
         return config.electionTicks() + random.nextInt(config.electionTicks());
     }
@@ -400,20 +391,23 @@ public final class RaftCore {
         ready.needSnapshot(memberId);
     }
 
-    /** The leader counts on entries that are not here: the disk has lost them. */
+    /** Records that the disk has lost entries up to {@code end}, which this member had acknowledged. */
     void lost(LogPosition end) {
         missing = missing.isBefore(end) ? end : missing;
     }
 
     /**
-     * Whether a log that ends like this is at least as good as this member's, with what that has lost (the paper, section
-     * 5.4.1).
+     * Returns whether a log that ends at {@code end} is at least as up to date as this member's, including any entries
+     * that this member's disk has lost (Raft paper, section 5.4.1).
      */
     boolean isUpToDate(LogPosition end) {
         return !end.isBefore(log.end()) && !end.isBefore(missing());
     }
 
-    /** {@link HardState#missing}. Once the log is as good as before, everything committed that was lost is in it again. */
+    /**
+     * Returns {@link HardState#missing}. Clears it once the log is as up to date as before the loss, since the log then
+     * has every lost entry that was committed.
+     */
     private LogPosition missing() {
         if (!missing.equals(LogPosition.START) && !log.end().isBefore(missing)) {
             missing = LogPosition.START;
@@ -421,7 +415,7 @@ public final class RaftCore {
         return missing;
     }
 
-    /** Whether a snapshot is taking the place of the log. */
+    /** Returns whether a snapshot is being installed. */
     boolean isInstalling() {
         return installation.isUnderWay();
     }
@@ -443,10 +437,10 @@ public final class RaftCore {
     }
 
     /**
-     * Whether it may stand for election: it is a voter, and it knows who the others are. No change of membership is certain
-     * that it has not taken account of, so that the majority it would win is the right one. If it lacks entries, there is no
-     * change at all that has not taken effect, since what it lacks may have been committed after it; and it is not alone,
-     * since then nobody could say what was committed.
+     * Returns whether this member may campaign. It must be a voter, with no stalled WAL and no snapshot being
+     * installed. It must have applied every committed membership change, so that it counts the right majority. If its
+     * disk has lost entries, it must have no unapplied change at all, since lost entries may have committed after it.
+     * Nor may it then be the sole voter, since no other member could tell what was committed.
      */
     boolean isElectable() {
         boolean knowsVoters =
@@ -455,15 +449,16 @@ public final class RaftCore {
     }
 
     /**
-     * How many votes it takes to elect this member. Nobody who has an entry that this one lacks votes for it. With so many
-     * votes, those that are left and this member itself, which may have had the entry, are no majority: it was not committed.
+     * Returns the votes needed to elect this member: a quorum, or more if its disk has lost entries. No holder of a
+     * lost entry votes for it, so the number is chosen such that the remaining voters and this member are a minority.
+     * Winning then proves that the entry was not committed.
      */
     int votesNeeded() {
         int voters = membership.voters().size();
         return lacksEntries() ? voters - membership.quorum() + 2 : membership.quorum();
     }
 
-    /** A sole voter has nobody to wait for and nobody to ask. */
+    /** Campaigns immediately, without a pre-vote, if this member is the sole voter. Returns whether it did. */
     private boolean campaignIfAlone() {
         if (role() == RoleKind.LEADER || !isSoleVoter() || !isElectable()) {
             return false;
@@ -472,24 +467,23 @@ public final class RaftCore {
         return true;
     }
 
-    /** What the disk is to hold, or holds already. */
+    /** Returns the current hard state, which may not be persisted yet. */
     public HardState hardState() {
         return new HardState(termState.term(), termState.votedFor(), log.commitIndex(), missing());
     }
 
-    /** For tests and logs. */
     @Override
     public String toString() {
         return Long.toHexString(id()) + " " + role() + "@" + term() + " last " + log.lastIndex() + " commit "
                 + log.commitIndex();
     }
 
-    /** The last entry, written down or not. */
+    /** Returns the index of the last entry, which may not be persisted yet. */
     public long lastIndex() {
         return log.lastIndex();
     }
 
-    /** The term, and the log end by which this member votes. */
+    /** Returns the current term, and the log end that this member compares with a candidate's when it votes. */
     public RaftPosition position() {
         return new RaftPosition(term(), lacksEntries() ? missing : log.end());
     }

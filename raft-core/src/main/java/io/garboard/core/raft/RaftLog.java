@@ -7,32 +7,31 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The log as the core sees it: what has been written down, followed by what has not.
+ * The Raft log: the persisted entries, followed by those that are only in memory.
  *
- * <p>Invariants: {@code applying <= commit <= last}; {@code persisted <= last}; an entry at or below
- * {@code commit} never changes.
+ * <p>Invariants: {@code applying <= commit <= last}; {@code persisted <= last}; an entry at or below {@code commit}
+ * never changes.
  */
 final class RaftLog {
 
     private final LogReader stable;
 
-    /** Entries that are not known to be on disk. They hide what the disk has from {@link #unstableFrom} on. */
+    /** The entries that are not known to be fsynced. They supersede any on disk from {@link #unstableFrom} on. */
     private final List<Entry> unstable = new ArrayList<>();
 
     private long unstableFrom;
-    /** Up to here {@link #unstable} has been given out in a {@link Ready}. */
+    /** The last index that a {@link Ready} has handed out to be written to the WAL. */
     private long takenForAppend;
 
     private long commitIndex;
 
-    /** The commit index that is on disk. */
     private long persistedCommitIndex;
-    /** Up to here entries have been given out to be applied. */
+    /** The last index that a {@link Ready} has handed out to be applied. */
     private long applyingIndex;
 
     private long appliedIndex;
 
-    /** Where the configuration entries above {@link #appliedIndex} are. */
+    /** The indexes of the configuration entries above {@link #appliedIndex}. */
     private final ArrayDeque<Long> unappliedConfigs = new ArrayDeque<>();
 
     RaftLog(LogReader stable, long commitIndex, long appliedIndex) {
@@ -69,7 +68,7 @@ final class RaftLog {
         return term(lastIndex());
     }
 
-    /** Whether {@link #term} can tell: the entry exists, or is the last one that was dropped. */
+    /** Returns whether the entry's term is known: the entry is in the log, or directly precedes its first entry. */
     boolean knows(long index) {
         return index >= stable.firstIndex() - 1 && index <= lastIndex();
     }
@@ -101,10 +100,7 @@ final class RaftLog {
         }
     }
 
-    /**
-     * Appends what a leader sent, from the first entry on that is not here already; an entry of another term ends the log
-     * before it (the paper, section 5.3).
-     */
+    /** Appends the entries that are new, and truncates the log at the first conflict (Raft paper, section 5.3). */
     void appendFromLeader(List<Entry> entries) {
         for (Entry entry : entries) {
             if (matches(entry.index(), entry.term())) {
@@ -131,7 +127,7 @@ final class RaftLog {
         }
     }
 
-    /** Raises the commit index, unless it is there already. */
+    /** Raises the commit index; never lowers it. */
     void commitTo(long index) {
         if (index > commitIndex) {
             check(index <= lastIndex(), "committed entry {} is not here", index);
@@ -143,14 +139,14 @@ final class RaftLog {
         return takenForAppend < lastIndex();
     }
 
-    /** The entries that are to be written down next; each is given out once. */
+    /** Returns the next entries to write to the WAL. Each entry is returned once. */
     List<Entry> takeForAppend() {
         List<Entry> taken = List.copyOf(unstable.subList((int) (takenForAppend + 1 - unstableFrom), unstable.size()));
         takenForAppend = lastIndex();
         return taken;
     }
 
-    /** The disk has everything up to this entry. Ignored if the entry has been replaced since. */
+    /** Records that the log is fsynced up to this entry. Ignored if the entry has been replaced since. */
     void persisted(long index, long term) {
         if (index < unstableFrom || !matches(index, term)) {
             return;
@@ -163,7 +159,10 @@ final class RaftLog {
         persistedCommitIndex = Math.max(persistedCommitIndex, index);
     }
 
-    /** Commands need not be on this member's disk. A change of membership must be, with the fact that it is committed. */
+    /**
+     * Returns the highest index that may be applied. Committed commands need not be on this member's disk, but a
+     * membership change must be, along with a commit index that covers it.
+     */
     private long applicableIndex() {
         for (long config : unappliedConfigs) {
             if (config > persistedCommitIndex) {
@@ -177,14 +176,14 @@ final class RaftLog {
         return applyingIndex < commitIndex && applyingIndex < applicableIndex();
     }
 
-    /** The next entries that may be applied; each is given out once. */
+    /** Returns the next entries to apply. Each entry is returned once. */
     List<Entry> takeCommitted(long bytesMax) {
         List<Entry> taken = entries(applyingIndex + 1, applicableIndex(), bytesMax);
         applyingIndex = taken.get(taken.size() - 1).index();
         return taken;
     }
 
-    /** Entries for a follower: from {@code from} on, as many as fit, possibly none. */
+    /** Returns the entries starting at {@code from}, limited by {@code bytesMax}; empty beyond the end of the log. */
     List<Entry> entriesFrom(long from, long bytesMax) {
         return from > lastIndex() ? List.of() : entries(from, lastIndex(), bytesMax);
     }
@@ -202,7 +201,7 @@ final class RaftLog {
         return List.copyOf(unstable.subList(start, end));
     }
 
-    /** The log on disk holds nothing but what came before a snapshot's last entry, all of it applied. */
+    /** Resets the log after a snapshot up to {@code index} was installed. The WAL must already be reset to it. */
     void restartAfter(long index) {
         check(stable.firstIndex() == index + 1 && stable.lastIndex() == index, "the log does not begin after " + index);
         check(index > commitIndex, "a snapshot of entry " + index + ", but " + commitIndex + " is committed");
@@ -232,7 +231,7 @@ final class RaftLog {
         return !unappliedConfigs.isEmpty();
     }
 
-    /** Whether a change of membership is certain but has not taken effect. */
+    /** Returns whether a membership change is committed, but not yet applied. */
     boolean hasCommittedUnappliedConfig() {
         return !unappliedConfigs.isEmpty() && unappliedConfigs.getFirst() <= commitIndex;
     }

@@ -1,9 +1,9 @@
 package io.garboard.core.raft;
 
 /**
- * How far a member has come.
+ * A member's current term and the end of its log.
  *
- * @param logEnd includes entries that are not fsynced yet, and those that its disk has lost
+ * @param logEnd includes entries that are not fsynced yet, and those that the member's disk has lost
  */
 public record RaftPosition(long term, LogPosition logEnd) {
 

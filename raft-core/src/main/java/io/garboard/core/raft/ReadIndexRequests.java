@@ -9,24 +9,24 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The read index requests of a leader's term, those of other members included: each gets the commit index of a moment after
- * it came, at which this member certainly led (the thesis, section 6.4).
+ * The read index requests, local and remote, of one leader's term. Each gets the commit index from a moment after its
+ * arrival at which this member was certainly the leader (Raft thesis, section 6.4).
  *
- * <p>Confined to the core's thread. Invariants: no request is answered before the term has committed an entry of its own,
- * since until then the commit index may be too low; nor before a majority has answered a heartbeat that was sent after it.
- * All that wait when a majority answers a later one's heartbeat are answered with it. A follower that forms a quorum with the
- * leader needs no heartbeat, since its request confirms the term, but only for itself (ADR 0052).
+ * <p>No request completes before the term has committed an entry, since the commit index may be too low until then. A
+ * majority must also acknowledge a heartbeat sent after the request, which completes all earlier requests too. A
+ * follower that forms a quorum with the leader needs no heartbeat: its request confirms the term, but only for that
+ * request (ADR 0052). Confined to the thread of {@link RaftCore}.
  */
 final class ReadIndexRequests {
 
     private record Request(long from, long context) {}
 
-    /** @param index the commit index when it was opened */
+    /** A heartbeat round that confirms the leadership for a read. {@code index} is the commit index at its start. */
     private record Round(long id, Request request, long index, Set<Long> confirmedBy) {}
 
     private final RaftCore core;
     private final Replication replication;
-    /** From before the first commit of this term. */
+    /** The requests that arrived before the first commit of this term. */
     private final List<Request> early = new ArrayList<>();
 
     private final ArrayDeque<Round> rounds = new ArrayDeque<>();
@@ -37,7 +37,7 @@ final class ReadIndexRequests {
         this.replication = replication;
     }
 
-    /** What heartbeats carry; 0 if nothing waits for their answers. */
+    /** Returns the round ID to send in heartbeats; 0 if no read waits for confirmation. */
     long latestRoundId() {
         return rounds.isEmpty() ? 0 : lastRoundId;
     }
@@ -52,7 +52,7 @@ final class ReadIndexRequests {
         }
     }
 
-    /** An entry of this term was committed. */
+    /** Starts the requests that were waiting for the first commit of this term. */
     void termCommitted() {
         if (!early.isEmpty()) {
             List<Request> requests = List.copyOf(early);
@@ -82,7 +82,7 @@ final class ReadIndexRequests {
                 && membership.quorum() <= 2;
     }
 
-    /** A member answered the heartbeat that carried {@code roundId}: it confirms that round and all before it. */
+    /** Records a member's heartbeat response, which confirms round {@code roundId} and all earlier rounds. */
     void confirmed(long roundId, long memberId) {
         for (Round round : rounds) {
             if (round.id <= roundId) {
@@ -93,9 +93,8 @@ final class ReadIndexRequests {
     }
 
     /**
-     * Answers the requests that a majority of the membership stands behind, which may be there already when it changes.
-     *
-     * @return whether there were any
+     * Completes the requests that a majority has confirmed, and returns whether there were any. A membership change
+     * alone can produce such a majority.
      */
     boolean answerConfirmed() {
         Membership membership = core.membership();

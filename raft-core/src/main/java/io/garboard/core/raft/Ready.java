@@ -6,28 +6,28 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the core's driver is to do now. In this order:
+ * The work that the caller of {@link RaftCore} must do, in this order.
  *
  * <ol>
- *   <li>send {@code messages} (now, or while the disk works);
- *   <li>append {@code entries} and {@code hardState} to the log and, if {@code mustForce}, force it;
- *   <li>tell the core ({@link RaftCore#persisted});
- *   <li>send {@code messagesAfterPersist};
- *   <li>if there is a {@code snapshot}: when everything handed out before is applied, install it; then let the log begin
- *       after it, and tell the core ({@link RaftCore#installed}). Nothing is committed meanwhile;
- *   <li>apply {@code committed}; answer {@code readStates} once their index is applied.
+ *   <li>Send {@code messages}, before or during the disk write.
+ *   <li>Append {@code entries} and {@code hardState} to the WAL, and fsync if {@code mustForce}.
+ *   <li>Call {@link RaftCore#persisted}.
+ *   <li>Send {@code messagesAfterPersist}.
+ *   <li>If there is a {@code snapshot}, install it once all earlier entries are applied, reset the WAL to start after
+ *       it, and call {@link RaftCore#installed}. Nothing is committed meanwhile.
+ *   <li>Apply {@code committed}, and complete {@code readStates} once their index is applied.
  * </ol>
  *
- * <p>A driver may take further ones before steps 2 to 4 are done, if it keeps their order.
+ * <p>The caller may take the next {@code Ready} before steps 2 to 4 are done, if it keeps them in order.
  *
- * @param entries ascending, without gaps; the first may replace an entry of the log, which then ends before it
- * @param hardState null if it is as it was
- * @param mustForce whether entries, term or vote are new, or a change of membership is committed; another commit index alone
- *     need not be forced
- * @param holdsMessages whether later messages too must wait for this hard state, if they {@link Message#needsDurableState}
+ * @param entries consecutive entries; if the first replaces an existing entry, the log is truncated there
+ * @param hardState null if unchanged
+ * @param mustForce whether entries, term or vote are new, or a membership change is committed; a new commit index alone
+ *     needs no fsync
+ * @param holdsMessages whether later messages must also wait for this hard state, if {@link Message#needsDurableState}
  * @param snapshot null if there is none to install
- * @param needSnapshot the members that this leader has no entries for any more, each once
- * @param committed ascending, without gaps, each given out once; on a majority's disks, but maybe not on this member's
+ * @param needSnapshot the members that need entries which this leader no longer has; each is reported once
+ * @param committed consecutive entries, each returned once; on a majority's disks, but maybe not on this member's
  */
 public record Ready(
         List<Message> messages,
@@ -42,27 +42,22 @@ public record Ready(
         List<ReadState> readStates) {
 
     /**
-     * The answer to a read index request (the thesis, section 6.4).
+     * The result of a read index request (Raft thesis, section 6.4).
      *
-     * @param context which request
+     * @param context identifies the request
      * @param index once this is applied, a read sees everything that was committed when the request was made
      */
     public record ReadState(long context, long index) {}
 
-    /**
-     * A snapshot that is to take the place of the log and the state.
-     *
-     * @param index the last entry that is in it, with its term and the membership as of it
-     */
+    /** A snapshot that is to replace the log and the state. The components describe its last entry. */
     public record SnapshotInstall(long index, long term, Membership membership) {}
 
     /**
-     * What the core has to say and has not handed out yet, and what of the hard state it has handed out: so it knows which
-     * message may leave at once and which has to wait for the disk.
+     * Collects output for the next {@link Ready}, and remembers the last hard state handed out, to decide which
+     * messages must wait for the fsync. Confined to the thread of {@link RaftCore}.
      *
-     * <p>Confined to the core's thread. Invariant: no message leaves before that of which it speaks could survive a crash.
-     * Whatever was said in a step in which term or vote changed waits for them; an answer that vouches for entries ({@link
-     * Message#needsDurableLog}) always waits.
+     * <p>Invariant: no message is sent before the state that it reports is durable. If the term or vote changed, all
+     * messages of that {@code Ready} wait. An acknowledgment of entries ({@link Message#needsDurableLog}) always waits.
      */
     static final class Builder {
 
@@ -71,7 +66,6 @@ public record Ready(
         private List<Long> needSnapshot = new ArrayList<>();
         private HardState taken;
 
-        /** @param onDisk the hard state that needs not be handed out */
         Builder(HardState onDisk) {
             this.taken = onDisk;
         }
@@ -80,7 +74,7 @@ public record Ready(
             messages.add(message);
         }
 
-        /** Acknowledges entries; what is acknowledged with more in the same step needs no message of its own. */
+        /** Queues an acknowledgment of entries. It replaces the last queued message if it makes that redundant. */
         void acknowledge(AppendResponse answer) {
             int last = messages.size() - 1;
             if (last >= 0 && messages.get(last) instanceof AppendResponse before && answer.includes(before)) {
@@ -102,7 +96,7 @@ public record Ready(
             return messages.isEmpty() && readStates.isEmpty() && needSnapshot.isEmpty();
         }
 
-        /** Whether the hard state differs from the one that was handed out last. */
+        /** Returns whether this hard state differs from the last one that a {@link Ready} carried. */
         boolean isNew(long term, long votedFor, long commitIndex, LogPosition missing) {
             return term != taken.term()
                     || votedFor != taken.votedFor()
@@ -111,11 +105,11 @@ public record Ready(
         }
 
         /**
-         * Hands out everything, with what the log and the core have to add.
+         * Builds a {@link Ready} from the collected output and the arguments, and resets this builder.
          *
-         * @param changesMembership whether a change of membership is committed that has not taken effect. Nobody hears of it
-         *     before this member remembers it: a removed member stops, and its vote would be missed for ever by those that
-         *     forgot that they do not need it
+         * @param changesMembership whether a membership change is committed but not applied. The commit is then fsynced
+         *     before it is announced: a removed member stops, and members that forgot its removal in a crash would wait
+         *     for its vote forever
          */
         Ready take(
                 HardState now,
@@ -128,7 +122,7 @@ public record Ready(
             List<Message> early = new ArrayList<>();
             List<Message> late = new ArrayList<>();
             for (Message message : messages) {
-                // A message of a new term, or a vote, must not be heard of if a crash could still undo it.
+                // A new term or a vote must not be announced while a crash could still undo it.
                 (mustForceState || message.needsDurableLog() ? late : early).add(message);
             }
             Ready ready = new Ready(

@@ -11,10 +11,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** How the leader brings the other members' logs in line with its own (the paper, section 5.3). */
+/** Replicates the leader's log to the other members (Raft paper, section 5.3). */
 final class Replication {
 
-    /** Building a large snapshot into an engine takes minutes; what it takes that long to break is not broken often. */
+    /** The election timeouts allowed for installing a snapshot. A large one takes minutes, and failures are rare. */
     private static final int SNAPSHOT_PATIENCE_ELECTIONS = 300;
 
     private final RaftCore core;
@@ -52,7 +52,7 @@ final class Replication {
         return others.get(memberId);
     }
 
-    /** How the other members stand, ascending by id. */
+    /** Returns the other members' replication progress, sorted by ID. */
     List<MemberProgress> progress() {
         List<MemberProgress> all = new ArrayList<>(others.size());
         others.forEach((memberId, progress) -> all.add(new MemberProgress(
@@ -65,7 +65,7 @@ final class Replication {
         return all;
     }
 
-    /** What was sent to this member last may be lost. */
+    /** Reports that recent messages to the given member may be lost. */
     void unreachable(long memberId) {
         Progress progress = others.get(memberId);
         if (progress != null) {
@@ -73,7 +73,6 @@ final class Replication {
         }
     }
 
-    /** A snapshot was sent to this member, or could not be. */
     void snapshotSent(long memberId, boolean delivered) {
         Progress progress = others.get(memberId);
         if (progress != null) {
@@ -81,7 +80,7 @@ final class Replication {
         }
     }
 
-    /** Sends each member what it lacks, as far as may be on the way to it at a time. */
+    /** Sends each member the entries that it lacks, up to its limit of messages in flight. */
     void sendToAll() {
         others.forEach(this::sendTo);
     }
@@ -94,7 +93,7 @@ final class Replication {
         }
     }
 
-    /** Sends the next message, even one without entries: it tells the commit index, or finds where the logs agree. */
+    /** Sends one append if possible, even an empty one, which carries the commit index or probes for a match. */
     boolean sendOne(long memberId, Progress progress) {
         RaftLog log = core.log();
         long previous = progress.next() - 1;
@@ -116,14 +115,14 @@ final class Replication {
         return true;
     }
 
-    /** Only a member that is there gets a snapshot: making one is dear. */
+    /** Snapshots are expensive, so only reachable members get one. */
     private void needSnapshot(long memberId, Progress progress) {
         if (progress.isActive() && progress.awaitSnapshot()) {
             core.needSnapshot(memberId);
         }
     }
 
-    /** Finds out whether a member has installed the snapshot that it got: if so, it accepts this. */
+    /** Sends an empty append at the start of the log, which the member accepts if it has installed its snapshot. */
     void askAfterSnapshot(long memberId) {
         RaftLog log = core.log();
         long start = log.firstIndex() - 1;
@@ -131,7 +130,7 @@ final class Replication {
                 core.id(), memberId, core.term(), start, log.term(start), List.of(), log.commitIndex()));
     }
 
-    /** Tells every member the new commit index with whatever it lacks, or on its own. */
+    /** Sends every member the new commit index, together with any entries that it lacks. */
     void announceCommit() {
         RaftLog log = core.log();
         long index = log.commitIndex();
@@ -139,7 +138,7 @@ final class Replication {
             if (progress.next() <= log.lastIndex()) {
                 sendTo(memberId, progress);
             } else if (progress.state() == State.REPLICATE) {
-                // It has been sent everything; this needs no answer, unlike an empty message of entries.
+                // The follower has been sent all entries. Unlike an empty append, a commit notice needs no response.
                 core.send(new CommitNotice(core.id(), memberId, core.term(), index, log.term(index)));
             } else {
                 sendOne(memberId, progress);
@@ -160,7 +159,7 @@ final class Replication {
                 core.id(), memberId, core.term(), Math.min(progress.match(), commitIndex), readRoundId)));
     }
 
-    /** The voter with the longest log; 0 if none has all that is committed. */
+    /** Returns the other voter with the longest log, or 0 if none has all committed entries. */
     long mostAdvancedVoter() {
         return votersByMatch().stream()
                 .filter(voter -> match(voter) >= core.log().commitIndex())
@@ -190,7 +189,7 @@ final class Replication {
         return progress == null ? 0 : progress.match();
     }
 
-    /** The voter with the longest log of those that have been silent for so long; 0 if there is none. */
+    /** Returns the voter with the longest log among those silent for at least {@code ticks}; 0 if there is none. */
     long mostAdvancedSilentVoter(int ticks) {
         return votersByMatch().stream()
                 .filter(voter -> isSilent(voter, ticks))
@@ -207,18 +206,21 @@ final class Replication {
         others.values().forEach(Progress::forgetActivity);
     }
 
-    /** Whether a majority was heard from within so many ticks. */
+    /** Returns whether a majority, counting this member, has responded within the last {@code ticks}. */
     boolean hasHeardQuorum(int ticks) {
         return votersHeard(ticks) >= core.membership().quorum();
     }
 
-    /** The same, without counting this member. */
+    /** Returns whether a majority, not counting this member, has responded within the last {@code ticks}. */
     boolean hasHeardQuorumOfOthers(int ticks) {
         int self = core.membership().isVoter(core.id()) ? 1 : 0;
         return votersHeard(ticks) - self >= core.membership().quorum();
     }
 
-    /** Whether a majority of others has fsynced the whole log, or waits for a snapshot from this member. An election needs their disks. */
+    /**
+     * Returns whether a quorum of other voters has fsynced the whole log, or waits for a snapshot from this member.
+     * Electing a successor requires that their disks work.
+     */
     boolean hasQuorumOfWorkingDisks() {
         return core.membership().voters().stream()
                         .map(others::get)

@@ -16,11 +16,11 @@ import io.garboard.core.raft.Message.VoteResponse;
 import io.garboard.core.raft.Ready.ReadState;
 
 /**
- * What a member does in its role: one subclass a role, one method a message. A role lives until the core takes on the next
- * one, even if that is of the same kind. What only a leader can do is in {@link LeaderRole} alone.
+ * A member's behavior in one Raft role, with one method for each message type. Every transition creates a new instance,
+ * even if the kind of role stays the same. Operations of the leader exist only in {@link LeaderRole}.
  *
- * <p>Messages reach a role only in its own term; {@link TermState} sees to that. A message that does not concern a role is
- * dropped: the sender asks again.
+ * <p>{@link TermState} passes on only pre-votes and messages of the current term. A role drops messages that do not
+ * concern it, and the sender retries.
  */
 abstract class Role implements Message.Handler {
 
@@ -34,28 +34,28 @@ abstract class Role implements Message.Handler {
 
     abstract void tick();
 
-    /** Who leads; 0 if unknown. */
+    /** Returns the leader's ID, or 0 if it is unknown. */
     long leaderId() {
         return 0;
     }
 
     /**
-     * Whether a leader was heard of so lately that a candidate should not stand against it (the paper, section 6;
-     * the thesis, section 4.2.3).
+     * Returns whether a leader was heard from so recently that vote requests should be ignored (Raft paper, section 6;
+     * Raft thesis, section 4.2.3).
      */
     boolean hasFreshLeader() {
         return false;
     }
 
-    /** Whether it will be answered by a {@link ReadState}, unless messages are lost. */
+    /** Requests a read index. Returns whether a {@link ReadState} will follow, provided that no message is lost. */
     boolean readIndex(long context) {
         return false;
     }
 
-    /** The log begins after a snapshot now. */
+    /** Called after a snapshot has been installed, and the log reset to start after it. */
     void installed() {}
 
-    /** A member votes in any role: at most once a term, and only for a log as good as its own (section 5.4.1). */
+    /** Grants at most one vote per term, and only for a log at least as up to date (Raft paper, section 5.4.1). */
     @Override
     public void on(VoteRequest request) {
         boolean mayVote = core.termState().votedFor() == request.from()
@@ -80,7 +80,7 @@ abstract class Role implements Message.Handler {
         return end.isBefore(core.log().end()) ? VoteRefusal.Reason.STALE_LOG : VoteRefusal.Reason.LOST_ENTRIES;
     }
 
-    /** A real vote was given away. */
+    /** Called when this member has granted a vote to another member. Not called for a pre-vote. */
     void votedForOther() {}
 
     @Override

@@ -6,11 +6,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The snapshot that is taking the place of this member's log, from when the core has accepted it until its driver has put
- * it in place.
+ * Tracks a snapshot from when {@link RaftCore} accepts it until it is installed. Confined to that class's thread.
  *
- * <p>Confined to the core's thread. Invariants: at most one at a time; it is handed out once; while it is under way nothing
- * is committed, taken into the log or stood for, since the log is about to begin anew.
+ * <p>Invariants: there is at most one at a time, and it appears in one {@link Ready}. Meanwhile the member does not
+ * apply, append or campaign, since its log is about to be reset.
  */
 final class SnapshotInstallation {
 
@@ -26,14 +25,14 @@ final class SnapshotInstallation {
         return snapshot != null;
     }
 
-    /** A snapshot is on the disk: begins, unless the log has all that is in it or this member leads. */
+    /** Starts to install a received snapshot, unless the log already has its entries or this member leads. */
     void offer(SnapshotReady offered) {
         RaftLog log = core.log();
         if (snapshot != null || offered.index() <= log.commitIndex()) {
             return;
         }
         if (log.matches(offered.index(), offered.snapshotTerm())) {
-            // It is all in the log: what is in a snapshot is committed.
+            // The log already has the snapshot's entries, and the snapshot proves that they are committed.
             log.commitTo(offered.index());
         } else if (core.role() != RoleKind.LEADER) {
             if (core.role() != RoleKind.FOLLOWER) {
@@ -43,12 +42,11 @@ final class SnapshotInstallation {
         }
     }
 
-    /** Whether {@link #take} has something to hand out. */
     boolean hasUntaken() {
         return snapshot != null && !taken;
     }
 
-    /** What {@link Ready#snapshot} is to say; null if there is none, or it has been handed out before. */
+    /** Returns the snapshot for {@link Ready#snapshot}; null if there is none, or it was returned before. */
     @Nullable
     SnapshotInstall take() {
         SnapshotInstall untaken = taken ? null : snapshot;
@@ -56,7 +54,7 @@ final class SnapshotInstallation {
         return untaken;
     }
 
-    /** The driver has put it in place. */
+    /** Marks the installation as finished, and returns the installed snapshot. */
     SnapshotInstall end() {
         SnapshotInstall installed = Objects.requireNonNull(snapshot, "no snapshot is being installed");
         snapshot = null;

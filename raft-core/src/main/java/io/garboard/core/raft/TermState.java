@@ -8,11 +8,11 @@ import io.garboard.core.raft.Message.VoteResponse;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The term this member is in, whom it has voted for in it, and its role. Every change of role goes through here (the paper,
- * figure 4), and every message, for what terms do to it before the role sees it (section 5.1).
+ * This member's term, vote and role. Makes every role transition (Raft paper, figure 4), and checks each message's term
+ * before the role sees the message (section 5.1).
  *
- * <p>Confined to the core's thread. Invariants: the term never falls; at most one vote a term; a new term begins with a
- * vote to give away or, for a candidate, with the own one.
+ * <p>Confined to the thread of {@link RaftCore}. Invariants: the term never decreases; there is at most one vote per
+ * term; a new term starts without a vote or, for a candidate, with a vote for itself.
  */
 final class TermState {
 
@@ -21,7 +21,7 @@ final class TermState {
     private long votedFor;
     private Role role;
 
-    /** Takes up where the disk says, as a follower. */
+    /** Starts as a follower, with the persisted term and vote. */
     TermState(RaftCore core, HardState onDisk) {
         this.core = core;
         this.term = onDisk.term();
@@ -33,7 +33,7 @@ final class TermState {
         return term;
     }
 
-    /** 0 if nobody. */
+    /** Returns the member that got this member's vote in the current term, or 0 if none did. */
     long votedFor() {
         return votedFor;
     }
@@ -63,18 +63,14 @@ final class TermState {
     }
 
     /**
-     * Asks first who would vote for this member, if pre-votes are on (the thesis, section 9.6), or if it needs more votes than
-     * others and would rarely win.
+     * Starts an election. A pre-vote comes first if it is enabled (Raft thesis, section 9.6), or if this member has
+     * lost entries, since it then needs extra votes and would rarely win.
      */
     void campaign() {
         becomeCandidate(core.config().preVote() || core.lacksEntries(), LeadershipMove.ELECTION_TIMEOUT);
     }
 
-    /**
-     * Begins an election, or asks whether it could be won.
-     *
-     * @param reason null if the leader itself asked for it
-     */
+    /** Starts an election or a pre-vote. {@code reason} is null if the leader requested the election. */
     void becomeCandidate(boolean preVote, @Nullable LeadershipMove reason) {
         if (!preVote) {
             term++;
@@ -94,8 +90,8 @@ final class TermState {
     // ---- messages ----
 
     /**
-     * Whether the message is of the current term now, or concerns a term that is only asked about. A later term makes a
-     * follower of anyone; an earlier one is answered so that its sender finds out, or dropped.
+     * Returns whether to pass the message to the role. A higher term makes this member a follower, except in pre-votes
+     * and ignored vote requests. A message of a lower term is dropped, or rejected so that its sender learns the term.
      */
     boolean admit(Message message) {
         if (message.term() > term) {
@@ -111,7 +107,7 @@ final class TermState {
     private boolean admitLater(Message message) {
         if (message instanceof VoteRequest request) {
             if (role.hasFreshLeader() && !request.transfer()) {
-                // A member that does not hear the leader, or was removed, must not disturb those that do.
+                // Ignore the request: a partitioned or removed member must not disrupt a working leader.
                 core.refused(request, VoteRefusal.Reason.HAS_LEADER);
                 return false;
             }
@@ -128,7 +124,7 @@ final class TermState {
 
     private void answerEarlier(Message message) {
         if (message.isFromLeader()) {
-            // A leader that came back: our term deposes it.
+            // The sender is a stale leader. The higher term in this response makes it step down.
             core.send(new AppendResponse(core.id(), message.from(), term, false, 0, 0, 0));
         } else if (message instanceof VoteRequest request) {
             core.refused(request, VoteRefusal.Reason.STALE_TERM);

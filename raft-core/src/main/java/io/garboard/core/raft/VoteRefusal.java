@@ -1,6 +1,6 @@
 package io.garboard.core.raft;
 
-/** A vote or pre-vote that this member has not granted, for its log. */
+/** A vote or pre-vote that this member has refused, recorded for logging. */
 public record VoteRefusal(long candidateId, long term, boolean preVote, Reason reason) {
 
     public enum Reason {

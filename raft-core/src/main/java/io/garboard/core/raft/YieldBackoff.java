@@ -1,8 +1,9 @@
 package io.garboard.core.raft;
 
 /**
- * Limits how often a member gives up the leadership over a disk or a link. Every new leader restarts all leases, so faults that
- * come and go must not move it at a steady rate: the wait doubles with each move, until the cluster has been calm for a while.
+ * Limits how often a member gives up the leadership because of a slow disk or a broken link. Every new leader restarts
+ * all lease TTLs, so intermittent faults must not cause a steady stream of leader changes. The wait doubles with each
+ * change, and resets after a long period without one.
  */
 final class YieldBackoff {
 
@@ -11,7 +12,7 @@ final class YieldBackoff {
 
     private final long electionTicks;
 
-    /** 0 before the first move. */
+    /** The ticks to wait before giving up the leadership again; 0 until the first time. */
     private long waitTicks;
 
     private long ticksSinceYield;

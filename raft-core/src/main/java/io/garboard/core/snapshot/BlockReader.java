@@ -10,23 +10,23 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the bytes of a snapshot as they come, in pieces of any size: preamble, the order of the blocks, each block's
- * checksum, and at the end the digest over the whole. Holds one block in memory, whatever the bytes claim.
+ * Verifies a snapshot that arrives in chunks of any size: the preamble, the order of the blocks, each block's checksum,
+ * and finally the digest of the whole file. Holds at most one block in memory, whatever lengths the input claims.
  *
- * <p>What was damaged stays so: after an exception only {@link #verifiedBytes} makes sense. Used by one thread at a time.
+ * <p>After an exception, only the first {@link #verifiedBytes} bytes are valid. Used by one thread at a time.
  */
 final class BlockReader {
 
-    /** Takes the payload of each ROWS block, which is checked. */
+    /** Receives the verified payload of each ROWS block. */
     @FunctionalInterface
     interface Rows {
-        /** Takes bytes that are valid only during the call. */
+        /** Consumes a payload. The buffer is valid only during the call. */
         void accept(byte[] buffer, int from, int to) throws IOException;
     }
 
     private final Rows rows;
     private final @Nullable MessageDigest sha256;
-    /** What is here of the preamble, or of the block that is coming in. Grows to the largest block. */
+    /** The bytes received so far of the preamble or the current block. Grows to the size of the largest block. */
     private byte[] buffer = new byte[4096];
 
     private int filled;
@@ -48,12 +48,15 @@ final class BlockReader {
         this.sha256 = sha256;
     }
 
-    /** For a file whose digest this process has just compared. The blocks' checksums still show what the disk has done to it since. */
+    /**
+     * Returns a reader that skips the SHA-256 digest, for a file that this process has just verified. The block
+     * checksums still detect later corruption on disk.
+     */
     static BlockReader ofVerified(Rows rows) {
         return new BlockReader(rows, null);
     }
 
-    /** Takes the next bytes; all of them. */
+    /** Consumes all remaining bytes of the chunk. */
     void accept(ByteBuffer bytes) throws IOException {
         while (bytes.hasRemaining()) {
             if (lastType == SnapshotFormat.TRAILER) {
@@ -115,7 +118,7 @@ final class BlockReader {
         }
     }
 
-    /** The length of the payload. */
+    /** Validates the current block's type and length, and returns the length of its payload. */
     private int checkPrefix() throws SnapshotDamagedException {
         byte type = buffer[0];
         boolean expected = lastType == 0
@@ -168,40 +171,40 @@ final class BlockReader {
         return new SnapshotDamagedException("the snapshot " + how + " (at byte " + verifiedBytes + ")");
     }
 
-    /** How many bytes, from the first on, are whole blocks that were checked. */
+    /** Returns the file offset after the last complete, verified block. */
     long verifiedBytes() {
         return verifiedBytes;
     }
 
-    /** How many bytes have come. */
+    /** Returns the number of bytes received, including those of an incomplete block. */
     long position() {
         return verifiedBytes + filled;
     }
 
-    /** Forgets the part of a block that came last: the next bytes are those from {@link #verifiedBytes} on. */
+    /** Discards the incomplete last block, so that input resumes at offset {@link #verifiedBytes}. */
     void rewindToVerified() {
         filled = 0;
         wanted = inPreamble ? SnapshotFormat.PREAMBLE_BYTES : SnapshotFormat.BLOCK_PREFIX_BYTES;
         prefixKnown = false;
     }
 
-    /** Whether every block was right, and yet all of them together are not: there is nothing to go on from. */
+    /** Returns whether the file's digest is wrong although every block was valid, so a transfer cannot resume. */
     boolean isRuined() {
         return ruined;
     }
 
-    /** Null before the header has come. */
+    /** Returns the content of the header block, or null if it has not been read yet. */
     @Nullable
     SnapshotMetadata metadata() {
         return metadata;
     }
 
-    /** Whether the trailer has come, and with it everything. */
+    /** Returns whether the whole file, including its trailer, has been read. */
     boolean isComplete() {
         return lastType == SnapshotFormat.TRAILER;
     }
 
-    /** What the trailer says; empty before. */
+    /** Returns the row counts from the trailer; empty until the trailer has been read. */
     List<TableRows> counts() {
         return counts;
     }

@@ -16,10 +16,10 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A running member's use of {@link Swap}: installs the engines that are built from snapshots, and ends repairs. Any thread.
+ * Installs backends built from snapshots, and completes repairs, in a running member. Uses {@link Swap}. Thread-safe.
  *
- * <p>From the swap until the WAL is reset, the engine is ahead of the WAL, and the install is {@link #unfinished}. No further
- * engine may be built meanwhile: a start would take it for complete.
+ * <p>From the swap until the WAL is reset, the backend is ahead of the WAL, and the install is {@link #unfinished}. No
+ * further backend may be built meanwhile, because after a crash, startup would mistake it for a complete one.
  */
 public final class EngineInstaller {
 
@@ -32,7 +32,7 @@ public final class EngineInstaller {
     private volatile boolean replaceable;
     private volatile String walId = "";
 
-    /** No swap may be {@linkplain Swap#interrupted interrupted}. */
+    /** Creates an installer. The directory must not have an {@linkplain Swap#interrupted interrupted} swap. */
     public EngineInstaller(DataDir dir, Engines engines) throws IOException {
         this.dir = dir;
         this.engines = engines;
@@ -47,17 +47,17 @@ public final class EngineInstaller {
         return dir;
     }
 
-    /** Where snapshot files are. */
+    /** Returns the directory that holds snapshot files. */
     public Path directory() {
         return dir.path(Name.SNAP);
     }
 
-    /** Opens the engine in use. */
+    /** Opens the member's current backend. */
     public StateMachineStorage open() throws StorageException {
         return engines.open(dir.path(Name.STORAGE));
     }
 
-    /** Opens an empty engine for a snapshot. */
+    /** Opens an empty backend to load a snapshot into. */
     StateMachineStorage openNext() throws IOException, StorageException {
         discardNext();
         return engines.open(dir.path(Name.NEXT));
@@ -67,7 +67,7 @@ public final class EngineInstaller {
         swap.discard(dir.path(Name.NEXT));
     }
 
-    /** The engines that are built from snapshots from now on belong to this WAL. */
+    /** Sets the WAL ID to record in the backends that are built from snapshots from now on. */
     public void setWalId(String id) {
         walId = id;
     }
@@ -76,12 +76,12 @@ public final class EngineInstaller {
         return walId;
     }
 
-    /** Whether another voter has the data too, so that a corrupt engine may be rebuilt. */
+    /** Returns whether another voter also has the data, so that a corrupt backend may be rebuilt. */
     public boolean isReplaceable() {
         return replaceable;
     }
 
-    /** Durable when it returns. */
+    /** Records whether another voter also has the data. The change is durable when this method returns. */
     public void setReplaceable(boolean on) throws IOException {
         if (on && !replaceable) {
             dir.markers().set(Markers.Flag.REPLACEABLE, true);
@@ -91,22 +91,28 @@ public final class EngineInstaller {
         replaceable = on;
     }
 
-    /** Whether the engine in use does not have everything yet that the quarantined one had. */
+    /** Returns whether the current backend replaces a corrupt one, and has not caught up with it yet. */
     public boolean isRebuilding() {
         return rebuilding;
     }
 
-    /** Keeps a copy of the WAL, which is about to lose entries. It stays: if every member has lost them, the cluster goes on without. */
+    /**
+     * Keeps a copy of the WAL, which is about to lose entries. The copy outlasts the repair, because if every member
+     * has lost those entries, the cluster continues without them.
+     */
     void keepWal() throws IOException {
         var unused = swap.copyWal(false);
     }
 
-    /** The marker makes every later run report that writes may be missing, until the copy is deleted. */
+    /**
+     * Keeps a copy of a WAL that ends before the backend's applied index. Until the copy is deleted, its marker makes
+     * every later run report that writes may be missing.
+     */
     void keepOutrunWal() throws IOException {
         swap.copyWal(false).markers().set(Markers.Flag.OUTRUN, true);
     }
 
-    /** The member's durable state has everything that it had before any repair. */
+    /** Completes any repair in progress. Call once the member's durable state has everything that it had before. */
     void whole() throws IOException {
         if (repairing) {
             swap.repaired();
@@ -115,12 +121,12 @@ public final class EngineInstaller {
         }
     }
 
-    /** The position of a snapshot that is installed, and that the WAL may not begin after yet; null if there is none. */
+    /** Returns the position of an installed snapshot for which the WAL may not be reset yet; null if there is none. */
     public @Nullable AppliedPosition unfinished() {
         return unfinished;
     }
 
-    /** For {@link io.garboard.core.storage.BufferedStorage#replaceEngine}. */
+    /** Returns the action that closes the current backend, and swaps in the one built from the snapshot. */
     EngineReplacement replacementAt(AppliedPosition position) {
         return old -> {
             try {
@@ -158,10 +164,10 @@ public final class EngineInstaller {
     }
 
     /**
-     * Deletes the previous engine once the WAL is reset. May take a while; not on the apply loop.
+     * Deletes the previous backend once the WAL is reset. May be slow, so do not call it on the apply loop.
      *
-     * @param logFirstIndex where the WAL begins, durably
-     * @return whether no install is unfinished any more
+     * @param logFirstIndex the WAL's durable first index
+     * @return true unless an install is still unfinished
      */
     boolean finish(long logFirstIndex) throws IOException {
         AppliedPosition last = unfinished;

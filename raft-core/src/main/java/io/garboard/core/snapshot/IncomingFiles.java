@@ -14,10 +14,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The directory that snapshots come into. Invariant: once a file is open, it is the only one there; until then, what a
- * former process left is kept as long as it is ahead of the state.
+ * Manages the files of incoming snapshots. Opening one deletes all others. Until then, files left by an earlier process
+ * are kept while they are ahead of the applied index.
  *
- * <p>Any thread; each file by one at a time. All of it may wait for the disk.
+ * <p>Thread-safe, but each file must be used by one thread at a time. Methods may block on disk I/O.
  */
 final class IncomingFiles {
 
@@ -27,10 +27,10 @@ final class IncomingFiles {
 
     private final Disk disk;
     private final Path directory;
-    /** Names of files that a former process was taking a snapshot into. Guarded by itself. */
+    /** The names of incoming snapshot files that an earlier process left behind. Guarded by itself. */
     private final List<String> leftOvers = new ArrayList<>();
 
-    /** @param directory exists */
+    /** Looks for leftover files in {@code directory}, which must exist. */
     IncomingFiles(SnapshotIdentity identity, Disk disk, Path directory) throws IOException {
         this.identity = identity;
 
@@ -43,17 +43,16 @@ final class IncomingFiles {
         }
     }
 
-    /** The file for a snapshot; nothing happens on the disk yet. */
+    /** Returns a handle for the snapshot's file, without accessing the disk. */
     IncomingFile file(SnapshotHeader header) {
         return new IncomingFile(disk, directory, header, identity.clusterId());
     }
 
     /**
-     * Opens a file to be written on, and deletes all others.
+     * Opens a file for writing, deletes all others, and returns the offset at which to resume.
      *
-     * @param sizeBytes of the whole
-     * @return from which byte on it is to be written
-     * @throws IOException also if there is no room for the file and the engine that it is built into
+     * @param sizeBytes the size of the complete snapshot
+     * @throws IOException also if there is no room for the file and the backend that will be built from it
      */
     long open(IncomingFile file, long sizeBytes) throws IOException {
         deleteOthers(file);
@@ -82,12 +81,12 @@ final class IncomingFiles {
         }
     }
 
-    /** Opens a file that is whole, to be read. */
+    /** Opens a completely received file for reading. */
     DiskFile read(IncomingFile file) throws IOException {
         return disk.open(file.path());
     }
 
-    /** Deletes a file that is of no use. */
+    /** Deletes the file, and only logs a failure. */
     void discard(IncomingFile file) {
         try {
             file.delete();
@@ -96,10 +95,7 @@ final class IncomingFiles {
         }
     }
 
-    /**
-     * The state includes everything up to this entry: deletes what a former process left and is no further than that. The
-     * rest is kept, since a transfer of the same file goes on where it broke off.
-     */
+    /** Deletes an earlier process's files up to {@code appliedIndex}. Newer ones stay, so a transfer can resume. */
     void deleteLeftOvers(long appliedIndex) throws IOException {
         synchronized (leftOvers) {
             for (String name : List.copyOf(leftOvers)) {
@@ -118,9 +114,9 @@ final class IncomingFiles {
     }
 
     /**
-     * The bytes of a snapshot that is coming in: written to a file and checked block by block. After a break, also of the
-     * process, it goes on after the last whole block. The tail is not fsynced: what a crash tears is found when the file is read
-     * again. Used by one thread at a time.
+     * An incoming snapshot, written to a file and verified block by block. After an interruption or a restart, the
+     * transfer resumes after the last complete block. The tail is not fsynced, since rereading the file detects a torn
+     * write. Used by one thread at a time.
      */
     static final class IncomingFile {
 
@@ -150,7 +146,7 @@ final class IncomingFiles {
             return name.startsWith(PREFIX) && name.endsWith(SUFFIX);
         }
 
-        /** Everything up to this entry is in the snapshot of a file of this name; 0 if that cannot be told. */
+        /** Returns the snapshot's index as encoded in a file name, or 0 if the name cannot be parsed. */
         static long indexOf(String name) {
             int end = name.indexOf('-', PREFIX.length());
             try {
@@ -168,7 +164,7 @@ final class IncomingFiles {
             return path;
         }
 
-        /** Opens the file and finds out what of it is here already. Returns from which byte on the rest is wanted. */
+        /** Opens the file, verifies any existing content, and returns the offset at which to resume. */
         long open() throws IOException {
             Path name = path.getFileName();
             Path directory = path.getParent();
@@ -194,7 +190,7 @@ final class IncomingFiles {
             }
         }
 
-        /** Takes the next bytes. */
+        /** Writes and verifies the next chunk. */
         void write(ByteBuffer bytes) throws IOException {
             DiskFile opened = file;
             if (opened == null) {
@@ -218,12 +214,12 @@ final class IncomingFiles {
                     && metadata.term() == header.term();
         }
 
-        /** Whether all of it is here, and right. */
+        /** Returns whether the whole snapshot has been received and verified. */
         boolean isComplete() {
             return blocks.isComplete() && blocks.verifiedBytes() == header.sizeBytes();
         }
 
-        /** Whether there is nothing to go on from. */
+        /** Returns whether the transfer cannot resume: the digest is wrong, or this is not the offered snapshot. */
         boolean isRuined() {
             return blocks.isRuined() || (blocks.metadata() != null && !isOffered(blocks.metadata()));
         }
@@ -240,12 +236,11 @@ final class IncomingFiles {
                 try {
                     opened.close();
                 } catch (IOException e) {
-                    // What was written is checked when it is read again.
+                    // Safe to ignore: the content is verified when the file is read again.
                 }
             }
         }
 
-        /** Closes and deletes it. */
         void delete() throws IOException {
             close();
             disk.delete(path);

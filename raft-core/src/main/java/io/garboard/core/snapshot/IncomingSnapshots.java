@@ -19,20 +19,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Snapshots that other members send to this one. Takes one at a time, builds it into an engine of this member's kind in the
- * background, tells the raft loop, and hands it to the apply loop when that is told to install it.
+ * Receives snapshots from other members, one at a time. Loads each into a new backend of this member's type in the
+ * background, notifies the Raft loop, and hands the result to the apply loop for installation.
  *
- * <p>Any thread; the state is guarded by this object, and nothing slow happens under the lock.
+ * <p>Thread-safe. The state is guarded by this object, and nothing slow runs under the lock.
  */
 public final class IncomingSnapshots {
 
     private static final Logger LOG = LoggerFactory.getLogger(IncomingSnapshots.class);
 
-    /** How long after a failure no other snapshot is taken. */
+    /** How long offers are declined after a snapshot has failed to load. */
     private static final long FAILURE_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private enum Stage {
-        /** Takes an offer; {@link #incoming} may hold a part of one that broke off. */
+        /** Offers are accepted. {@link #incoming} may hold part of an interrupted transfer. */
         IDLE,
         RECEIVING,
         BUILDING,
@@ -41,24 +41,22 @@ public final class IncomingSnapshots {
         INSTALLING
     }
 
-    /** What is needed of the rest of the member. */
+    /** The state and callbacks of the member that receives the snapshots. */
     public interface Environment {
 
-        /** The last entry in the state. */
         long appliedIndex();
 
-        /** The first entry in the log. */
         long logFirstIndex();
 
-        /** Whether there is a leader, a state, and an fsynced log that has everything else. */
+        /** Returns whether a repair is complete: the member has a leader, applied state, and no lost WAL entries. */
         default boolean isWhole() {
             return true;
         }
 
-        /** A snapshot is coming in or being built, or not any more. Called under a lock: must not wait. */
+        /** Reports whether a snapshot is being received or loaded. Called under a lock, so it must not block. */
         void busy(boolean on);
 
-        /** Tells the raft loop of a snapshot: {@code RaftNode.receive}. */
+        /** Tells the Raft loop that a snapshot is ready to be installed. */
         void ready(Message.SnapshotReady message);
     }
 
@@ -73,10 +71,7 @@ public final class IncomingSnapshots {
     private @Nullable IncomingFile incoming;
     private @Nullable PreparedSnapshot prepared;
 
-    /**
-     * @param worker one thread, which builds and waits for the disk
-     * @throws IOException if what a former process left cannot be deleted
-     */
+    /** Deletes the stale files of an earlier process. {@code worker} must be a single thread that may block. */
     public IncomingSnapshots(
             SnapshotIdentity identity,
             EngineInstaller installer,
@@ -94,11 +89,7 @@ public final class IncomingSnapshots {
         this.environment = environment;
     }
 
-    /**
-     * Another member offers a snapshot: {@code PeerHandler.snapshotOffered}. May wait for the disk.
-     *
-     * @return null if it is not wanted now
-     */
+    /** Implements {@code PeerHandler.snapshotOffered}. Returns null to decline the offer. May block on disk I/O. */
     public @Nullable SnapshotReceiver offered(long fromMemberId, SnapshotHeader header) {
         IncomingFile file;
         synchronized (this) {
@@ -148,7 +139,7 @@ public final class IncomingSnapshots {
         environment.busy(next != Stage.IDLE);
     }
 
-    /** The file of a transfer is whole, and closed. */
+    /** Starts to build a backend from the transfer's file, which is complete and closed. */
     void received(IncomingTransfer transfer) {
         SnapshotHeader header = transfer.header();
         enter(Stage.BUILDING);
@@ -156,7 +147,7 @@ public final class IncomingSnapshots {
         later(() -> build(transfer));
     }
 
-    /** No more bytes come. That may be said after {@link #received}, too, and means nothing then. */
+    /** Handles an interrupted transfer. Has no effect if called after {@link #received}. */
     void brokenOff(IncomingTransfer transfer, String reason) {
         if (!stageIs(Stage.RECEIVING)) {
             return;
@@ -185,7 +176,7 @@ public final class IncomingSnapshots {
         }
     }
 
-    /** Breaks off what is being built. */
+    /** Cancels the loading of a snapshot, if one is in progress. */
     public void stop() {
         stopping = true;
     }
@@ -195,8 +186,7 @@ public final class IncomingSnapshots {
     private void build(IncomingTransfer transfer) {
         SnapshotHeader header = transfer.header();
         try {
-            // The marker of the snapshot before must be gone before another engine is built: it would take that for
-            // whole.
+            // Remove the previous install's marker first, or startup would mistake a partly built backend for complete.
             if (!installer.finish(environment.logFirstIndex())) {
                 throw new IOException("the WAL has not been reset after the previous snapshot yet");
             }
@@ -227,7 +217,7 @@ public final class IncomingSnapshots {
         LOG.error("failed to load the received snapshot, requesting it again: {}", reason.toString());
         deleteNext();
         try {
-            // Until then the leader is told that this member is busy, so that trying again does not become a loop.
+            // During the pause the leader is told that this member is busy, which prevents a tight retry loop.
             worker.executeAfter(FAILURE_PAUSE_NANOS, () -> enter(Stage.IDLE));
         } catch (RejectedExecutionException e) {
             LOG.debug("stopped while a snapshot was being taken");
@@ -257,29 +247,29 @@ public final class IncomingSnapshots {
 
     // ---- every second ----
 
-    /** Whether the engine was damaged, and the one in its place does not have everything yet. */
+    /** Returns whether the current backend replaces a corrupt one, and has not caught up with it yet. */
     public boolean isRebuilding() {
         return installer.isRebuilding();
     }
 
-    /** At start: keeps a copy of the WAL for the operator. */
+    /** Keeps a copy of the WAL for the operator. Call at startup. */
     public void keepWal() throws IOException {
         installer.keepWal();
     }
 
-    /** The same for a WAL that ends before the backend. */
+    /** Keeps a copy of a WAL that ends before the backend's applied index, for the operator. Call at startup. */
     public void keepOutrunWal() throws IOException {
         installer.keepOutrunWal();
     }
 
-    /** Whether another voter has the data too. Any thread. */
+    /** Returns whether another voter also has the data, so that a corrupt backend may be rebuilt. Thread-safe. */
     public boolean isReplaceable() {
         return installer.isReplaceable();
     }
 
     /**
-     * Announces again what the raft loop may not have heard of, and deletes files that are of no use any more. To be called
-     * every second or so, by any thread.
+     * Announces a prepared snapshot again, in case the Raft loop missed it, and deletes obsolete files. Call about once
+     * a second, from any thread.
      */
     public void tick() {
         later(this::announceAndClean);
@@ -305,7 +295,7 @@ public final class IncomingSnapshots {
             deleteNext();
         }
         if (waiting != null) {
-            // The raft loop's inbox may have been full.
+            // Announce the snapshot again, since the Raft loop's inbox may have been full.
             announce(waiting);
         }
         try {
@@ -318,7 +308,7 @@ public final class IncomingSnapshots {
         }
     }
 
-    /** At start: a snapshot that was put in place and that the log may not know of. */
+    /** Returns the position of an installed snapshot for which the WAL may not be reset, or null. Call at startup. */
     public @Nullable AppliedPosition aheadOfLog() {
         return installer.unfinished();
     }
@@ -326,7 +316,7 @@ public final class IncomingSnapshots {
     // ---- on the apply loop ----
 
     /**
-     * The snapshot that was announced with this index and term, to be installed.
+     * Returns the prepared snapshot with this index and term, and marks it as being installed.
      *
      * @throws IllegalStateException if there is none
      */
@@ -342,12 +332,12 @@ public final class IncomingSnapshots {
         return taken;
     }
 
-    /** Puts its engine in place of the one in use. */
+    /** Returns the action that replaces the current backend with the snapshot's. */
     public EngineReplacement replacement(PreparedSnapshot snapshot) {
         return installer.replacementAt(snapshot.position());
     }
 
-    /** The snapshot that was taken is in use now. Does not block. */
+    /** Reports that the snapshot from {@link #take} is installed. Does not block. */
     public void installed() {
         IncomingFile done;
         synchronized (this) {

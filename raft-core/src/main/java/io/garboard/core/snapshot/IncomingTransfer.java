@@ -7,9 +7,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Takes the bytes of one offer into a file. Used by one thread at a time, which may block. Invariant: the
- * {@link IncomingSnapshots} hears {@link IncomingSnapshots#received} only when every byte is in the file and checked, and
- * {@link IncomingSnapshots#brokenOff} in every other case.
+ * Writes one snapshot transfer to a file. Calls {@link IncomingSnapshots#received} only when every byte is written and
+ * verified, and otherwise {@link IncomingSnapshots#brokenOff}. Used by one thread at a time, which may block.
  */
 final class IncomingTransfer implements SnapshotReceiver {
 
@@ -20,8 +19,8 @@ final class IncomingTransfer implements SnapshotReceiver {
     private final IncomingSnapshots snapshots;
 
     /**
-     * @param header of this offer: an earlier one of the same file may have been of another term
-     * @param file open, to be written from {@code fromByte} on
+     * @param header the header of this offer; an earlier offer of the same file may have had another leader term
+     * @param file an open file, to be written from offset {@code fromByte}
      */
     IncomingTransfer(
             long fromMemberId, SnapshotHeader header, IncomingFile file, long fromByte, IncomingSnapshots snapshots) {
@@ -69,7 +68,7 @@ final class IncomingTransfer implements SnapshotReceiver {
         snapshots.brokenOff(this, reason);
     }
 
-    /** The answer to an offer of a file that is being built, or is: it wants no byte, and keeps nothing. Any thread. */
+    /** The receiver for a snapshot that this member already has in full. It requests no bytes. Thread-safe. */
     record AlreadyHere(long sizeBytes) implements SnapshotReceiver {
 
         @Override

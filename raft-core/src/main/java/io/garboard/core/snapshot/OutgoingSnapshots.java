@@ -28,13 +28,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Snapshots that this member sends to others. Copies a consistent view of the engine into a file at the speed of the local
- * disk, closes the view, and sends the file to the members that need it, however slowly they take it.
+ * Sends snapshots to other members. Copies a consistent view of the backend to a file at the speed of the local disk,
+ * closes the view, and then sends the file at each receiver's pace.
  *
- * <p>Members that want a snapshot while one is there share it. A file is deleted when all of them have it; after a failure
- * it is kept for a while, since the receiver goes on where it broke off.
+ * <p>Receivers share an existing file. It is deleted once all of them have it. After a failure it is kept for a while,
+ * so that the transfer can resume.
  *
- * <p>{@link #send} is for any thread; everything else happens on the worker.
+ * <p>{@link #send} is thread-safe. Copying and bookkeeping run on the worker.
  */
 public final class OutgoingSnapshots implements SnapshotSender {
 
@@ -42,28 +42,28 @@ public final class OutgoingSnapshots implements SnapshotSender {
 
     private static final String PREFIX = "spool-";
     private static final String SUFFIX = ".snap";
-    /** How often to check whether the requested commit is done. */
+    /** The interval between checks whether the backend has committed the entry that the snapshot must include. */
     private static final long LOOK_AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private static final int LOOKS_MAX = 200;
-    /** A failure is told after a pause, so that trying again does not become a loop. */
+    /** The delay before a failure is reported, which prevents a tight retry loop. */
     private static final long FAILURE_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private static final long KEPT_NANOS = TimeUnit.SECONDS.toNanos(60);
 
-    /** Hears how the sending of a snapshot went: {@code RaftNode.snapshotSent}. Any thread; must not block. */
+    /** Receives the result of a transfer, for {@code RaftNode.snapshotSent}. Called on any thread; must not block. */
     @FunctionalInterface
     public interface Outcome {
         void sent(long memberId, boolean delivered);
     }
 
-    /** A file and who is getting it. */
+    /** A snapshot file on disk, and the number of members that are receiving it. */
     private static final class StoredSnapshot {
         final Path path;
         final SnapshotMetadata metadata;
         final long sizeBytes;
         int receivers;
-        /** Raised with every use: what was to be done after a time of none finds out. */
+        /** The number of transfers started, by which a delayed deletion detects that the file was used again. */
         int uses;
 
         StoredSnapshot(Path path, SnapshotMetadata metadata, long sizeBytes) {
@@ -87,9 +87,8 @@ public final class OutgoingSnapshots implements SnapshotSender {
     private volatile long lowestIndexInUse = Long.MAX_VALUE;
 
     /**
-     * @param directory where the files lie; exists
-     * @param worker one thread, which copies and waits for the disk
-     * @param random for the ids of files
+     * Creates a sender that writes to {@code directory}, which must exist. {@code worker} must be a single thread that
+     * may block, and {@code random} supplies file IDs.
      */
     public OutgoingSnapshots(
             SnapshotIdentity identity,
@@ -112,7 +111,7 @@ public final class OutgoingSnapshots implements SnapshotSender {
         this.faults = faults;
     }
 
-    /** Deletes what a former process left. Before anything is sent. */
+    /** Deletes the snapshot files that an earlier process left. Call before anything is sent. */
     public void clean() throws IOException {
         for (String name : disk.list(directory)) {
             if (name.startsWith(PREFIX) && name.endsWith(SUFFIX)) {
@@ -130,7 +129,7 @@ public final class OutgoingSnapshots implements SnapshotSender {
         }
     }
 
-    /** Breaks off what is being copied. */
+    /** Cancels the writing of a snapshot file, if one is in progress. */
     public void stop() {
         stopping = true;
     }
@@ -170,7 +169,7 @@ public final class OutgoingSnapshots implements SnapshotSender {
                 .orElse(null);
     }
 
-    /** Writes a file; null if the engine does not include the entry yet. */
+    /** Writes a snapshot file. Returns null if the backend has not committed {@code atLeastIndex} yet. */
     private @Nullable StoredSnapshot write(long atLeastIndex) throws IOException, StorageException, AbortedException {
         try (EngineView view = storage.openEngineView()) {
             if (view.applied().index() < Math.max(1, atLeastIndex)) {
@@ -183,7 +182,7 @@ public final class OutgoingSnapshots implements SnapshotSender {
                 throw new IOException("not enough disk space for a snapshot in " + directory + ": usableBytes="
                         + usableBytes + " neededBytes=" + neededBytes);
             }
-            // From here on the log keeps what comes after it.
+            // From now on, the WAL retains the entries after the snapshot's index.
             lowestIndexInUse = Math.min(lowestIndexInUse, view.applied().index());
             return copy(view);
         } finally {
@@ -245,7 +244,7 @@ public final class OutgoingSnapshots implements SnapshotSender {
         });
     }
 
-    /** After the worker has ended nothing matters any more: the next start cleans up. */
+    /** Runs the task on the worker. Drops it if the worker has stopped, since the next start cleans up. */
     private void later(Runnable task) {
         try {
             worker.execute(task);
@@ -304,7 +303,7 @@ public final class OutgoingSnapshots implements SnapshotSender {
                 .orElse(Long.MAX_VALUE);
     }
 
-    /** A file as one of its receivers gets it. */
+    /** A snapshot file that is open for one transfer. */
     private static final class OpenSnapshot implements SnapshotFile, AutoCloseable {
 
         private final SnapshotHeader header;
@@ -334,7 +333,7 @@ public final class OutgoingSnapshots implements SnapshotSender {
             try {
                 file.close();
             } catch (IOException e) {
-                // It was only read.
+                // Safe to ignore: the file was only read.
             }
         }
     }

@@ -6,20 +6,18 @@ import io.garboard.core.raft.Message;
 import io.garboard.core.storage.AppliedPosition;
 
 /**
- * A snapshot that is built into an engine, which is closed and ready, with what has been loaded from it.
- *
- * @param fromMemberId who sent it
- * @param leaderTerm in which term
+ * A snapshot that is ready to be installed: its backend is built and closed, and its key index and leases are loaded.
+ * {@code fromMemberId} sent it in {@code leaderTerm}.
  */
 public record PreparedSnapshot(
         long fromMemberId, long leaderTerm, SnapshotMetadata metadata, LoadedKeySpace keySpace, LeaseTable leases) {
 
-    /** What the engine is at. */
+    /** Returns the last entry that the snapshot includes. */
     public AppliedPosition position() {
         return new AppliedPosition(metadata.index(), metadata.term());
     }
 
-    /** What tells the raft loop of this member that it is ready. */
+    /** Returns the message that tells this member's Raft loop that the snapshot is ready. */
     Message.SnapshotReady announcementTo(long memberId) {
         return new Message.SnapshotReady(
                 fromMemberId, memberId, leaderTerm, metadata.index(), metadata.term(), metadata.membership());

@@ -15,15 +15,15 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes the stream of rows apart, which comes in pieces cut anywhere. Holds one row in memory, and of a row that is coming
- * in no more than has come. Used by one thread.
+ * Decodes a snapshot's row stream from chunks that may be split anywhere. Holds one row in memory, and allocates only
+ * as its bytes arrive. Confined to one thread.
  */
 final class RowDecoder implements BlockReader.Rows {
 
-    /** Takes rows in the order of the file. */
+    /** Receives the decoded rows in file order. */
     @FunctionalInterface
     interface Sink {
-        /** Takes a row; the arrays are its own from now on. */
+        /** Consumes a row, and takes ownership of the arrays. */
         void row(Table table, byte[] key, byte[] value) throws IOException;
     }
 
@@ -63,7 +63,7 @@ final class RowDecoder implements BlockReader.Rows {
                 throw new SnapshotDamagedException("the snapshot has rows after the end of its rows");
             }
             at += field.take(buffer, at, to);
-            // A field of no bytes is complete at once.
+            // Loop, because an empty field is complete without further input.
             while (field.isComplete() && stage != Stage.ENDED) {
                 next(field.bytes());
             }
@@ -154,17 +154,17 @@ final class RowDecoder implements BlockReader.Rows {
         sink.row(current, key, value);
     }
 
-    /** Whether the end of the rows has come. */
+    /** Returns whether the END record has been read. */
     boolean isComplete() {
         return stage == Stage.ENDED;
     }
 
-    /** The rows that came, table by table. */
+    /** Returns the number of rows decoded for each table. */
     List<TableRows> counts() {
         return counts;
     }
 
-    /** A number of bytes that come in pieces; takes no more memory than twice of what has come. */
+    /** Collects a field from chunks. Beyond the initial buffer, it allocates at most twice the bytes received. */
     private static final class Field {
         private static final int FIRST_BYTES = 64 << 10;
 
@@ -193,7 +193,7 @@ final class RowDecoder implements BlockReader.Rows {
             return filled == length;
         }
 
-        /** The whole field, at its exact length. */
+        /** Returns the field's bytes. Once the field is complete, the array has exactly its length. */
         byte[] bytes() {
             return bytes;
         }

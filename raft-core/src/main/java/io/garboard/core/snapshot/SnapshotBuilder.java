@@ -18,8 +18,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.function.BooleanSupplier;
 
 /**
- * Builds an engine from a snapshot file, checks it all the way, and loads from it what the member keeps in memory. Runs in
- * the background; holds one batch of rows beside what it loads.
+ * Builds a backend from a snapshot file, verifies it, and loads the key index and the leases from it. Runs in the
+ * background, and holds only one batch of rows besides the loaded state.
  */
 final class SnapshotBuilder {
 
@@ -29,7 +29,7 @@ final class SnapshotBuilder {
     private final Lessor lessor;
     private final BooleanSupplier stopping;
 
-    /** @param stopping whether the member stops, and does not need the engine any more */
+    /** @param stopping returns true once the member is stopping, which cancels the build */
     SnapshotBuilder(EngineInstaller installer, Lessor lessor, BooleanSupplier stopping) {
         this.installer = installer;
         this.lessor = lessor;
@@ -37,12 +37,12 @@ final class SnapshotBuilder {
     }
 
     /**
-     * Builds into {@code engine.next}, in place of whatever is there; when it returns, the engine is closed and on disk.
+     * Builds a backend in {@code engine.next}, replacing any content. On return, the backend is durable and closed.
      *
-     * @param walId of the WAL that the engine belongs to; empty for none
-     * @throws SnapshotDamagedException if the file is not whole
-     * @throws IOException if it cannot be read, or the engine's files cannot be made
-     * @throws StorageException if the engine does not take the rows
+     * @param walId the ID of the WAL that the backend belongs to; empty for none
+     * @throws SnapshotDamagedException if the file is corrupt or incomplete
+     * @throws IOException if the file cannot be read, or the backend's files cannot be created
+     * @throws StorageException if the backend fails to store the rows
      */
     PreparedSnapshot build(DiskFile file, long fromMemberId, long leaderTerm, String walId)
             throws IOException, StorageException {
@@ -64,7 +64,7 @@ final class SnapshotBuilder {
             throws IOException, StorageException {
         EngineLoader loader = new EngineLoader(engine, Runnable::run);
         RowDecoder rows = new RowDecoder((table, key, value) -> {
-            // Of an engine that it could not be deleted from, or by a release that does not know it.
+            // Skip the sender's member-local rows, which it may have failed to delete or, if older, not recognized.
             if (!LocalRows.contains(table, key)) {
                 loader.put(table, key, value);
             }
@@ -89,7 +89,7 @@ final class SnapshotBuilder {
         return metadata;
     }
 
-    /** Shows the whole file to {@code blocks}, unless the member stops. */
+    /** Feeds the whole file to {@code blocks}. Throws if the member is stopping. */
     static void readAll(DiskFile file, BlockReader blocks, BooleanSupplier stopping) throws IOException {
         ByteBuffer buffer = ByteBuffer.allocate(READ_BYTES);
         long position = 0;

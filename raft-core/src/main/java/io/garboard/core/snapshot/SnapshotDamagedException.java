@@ -3,7 +3,7 @@ package io.garboard.core.snapshot;
 import java.io.IOException;
 import java.io.Serial;
 
-/** The bytes are not those of a whole snapshot that this version can read. The message says where and what. */
+/** Thrown if a snapshot is corrupt, incomplete, or in a format that this release cannot read. */
 public final class SnapshotDamagedException extends IOException {
 
     @Serial

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The bytes of a snapshot file, version 1. All numbers are big-endian.
+ * The format of a snapshot file, version 1. All numbers are big-endian, and sizes in bytes are in parentheses.
  *
  * <pre>
  * preamble   magic "GARBSNAP" (8), version (4)
@@ -18,17 +18,16 @@ import java.util.List;
  *
  * HEADER     cluster id (8), writer's member id (8), file id (8), index (8), term (8),
  *            number of voters (4), their ids (8 each), number of learners (4), their ids (8 each)
- * ROWS       the next at most 1 MiB of the stream of rows, cut anywhere
+ * ROWS       the next chunk of the row stream: at most 1 MiB, split anywhere
  * TRAILER    number of tables (4), for each: length of its name (1), name, rows (8);
  *            SHA-256 over every byte of the file before this block (32)
  *
- * stream     records: TABLE: 1 (1), length of the name (1), name; the rows that follow are its
+ * stream     records: TABLE: 1 (1), length of the name (1), name; the table's rows follow
  *                     ROW:   2 (1), length of the key (4), length of the value (4), key, value
  *                     END:   3 (1)
  * </pre>
- *
- * Each table comes once, its rows ascending by key as unsigned bytes. So a file says nothing of the engine it was read
- * from, and any engine can take it, append-only.
+ * Each table appears once, with its rows sorted by key as unsigned bytes. The format does not depend on the backend,
+ * and any backend can load it by appending.
  */
 final class SnapshotFormat {
 
@@ -40,9 +39,9 @@ final class SnapshotFormat {
     static final byte ROWS = 2;
     static final byte TRAILER = 3;
 
-    /** Type and length before the payload. */
+    /** The size of the type and length fields that precede a block's payload. */
     static final int BLOCK_PREFIX_BYTES = 1 + Integer.BYTES;
-    /** What a block has beside its payload. */
+    /** The size of a block without its payload: type, length and checksum. */
     static final int BLOCK_OVERHEAD_BYTES = BLOCK_PREFIX_BYTES + Integer.BYTES;
 
     static final int PAYLOAD_BYTES_MAX = 1 << 20;
@@ -53,7 +52,7 @@ final class SnapshotFormat {
 
     static final int SHA256_BYTES = 32;
 
-    /** Longer ones are no row of ours: a length beyond is damage. */
+    /** No valid key is longer, so a greater length indicates corruption. */
     static final int KEY_BYTES_MAX = 64 << 20;
 
     static final int VALUE_BYTES_MAX = 1 << 30;

@@ -1,4 +1,4 @@
 package io.garboard.core.snapshot;
 
-/** Whose snapshots these are. */
+/** The IDs of the local member and its cluster, for sending and receiving snapshots. */
 public record SnapshotIdentity(long clusterId, long memberId) {}

@@ -6,12 +6,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a snapshot file says of itself.
+ * The header block of a snapshot file.
  *
- * @param writerId the member that wrote it
- * @param fileId told from every other file's
- * @param index everything up to this entry is in it, with the entry's {@code term}
- * @param membership who takes part as of that entry
+ * @param writerId the member that wrote the file
+ * @param fileId a random ID that distinguishes the file from all others
+ * @param index the snapshot's last entry; {@code term} and {@code membership} are as of that entry
  */
 public record SnapshotMetadata(
         long clusterId, long writerId, long fileId, long index, long term, Membership membership) {

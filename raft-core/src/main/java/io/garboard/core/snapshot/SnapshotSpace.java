@@ -1,9 +1,9 @@
 package io.garboard.core.snapshot;
 
-/** The free disk space that a snapshot transfer asks for. */
+/** Computes the free disk space that a snapshot transfer requires. */
 public final class SnapshotSpace {
 
-    /** For the next WAL segment. */
+    /** The space to leave free for the next WAL segment. */
     private static final long RESERVE_BYTES = 64L << 20;
 
     private SnapshotSpace() {}
@@ -12,7 +12,7 @@ public final class SnapshotSpace {
         return sizeBytes + RESERVE_BYTES;
     }
 
-    /** The file, and a backend whose pages are not quite full. */
+    /** Returns the space for the snapshot file, and for a backend built from it with partly filled pages. */
     public static long toReceive(long sizeBytes) {
         return sizeBytes + sizeBytes * 3 / 2 + RESERVE_BYTES;
     }

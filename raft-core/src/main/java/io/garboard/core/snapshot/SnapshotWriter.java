@@ -19,12 +19,12 @@ import java.util.function.BooleanSupplier;
 import java.util.zip.CRC32C;
 
 /**
- * Writes a snapshot file as {@link SnapshotFormat} has it: header, then tables with their rows, then {@link #finish}. Holds
- * one block in memory. Used by one thread.
+ * Writes a file in {@link SnapshotFormat}: the header, the tables with their rows, and on {@link #finish} the trailer.
+ * Holds one block in memory. Confined to one thread.
  */
 final class SnapshotWriter {
 
-    /** The rest of a view is not wanted: this member is about to go on with another engine, or to stop. */
+    /** Thrown if the copy is canceled because this member is replacing its backend, or stopping. */
     static final class AbortedException extends Exception {
         private static final long serialVersionUID = 1;
     }
@@ -34,7 +34,7 @@ final class SnapshotWriter {
 
     private final DiskFile file;
     private final MessageDigest sha256 = SnapshotFormat.sha256();
-    /** A whole block, with the payload of the one that is being filled. */
+    /** The block being filled, with room for its type, length and checksum. */
     private final ByteBuffer block =
             ByteBuffer.allocate(SnapshotFormat.PAYLOAD_BYTES_MAX + SnapshotFormat.BLOCK_OVERHEAD_BYTES);
 
@@ -43,7 +43,7 @@ final class SnapshotWriter {
     private long rows;
     private long position;
 
-    /** Begins a file, which is empty. */
+    /** Writes the preamble and the header to {@code file}, which must be empty. */
     SnapshotWriter(DiskFile file, SnapshotMetadata metadata) throws IOException {
         this.file = file;
         ByteBuffer preamble = ByteBuffer.allocate(SnapshotFormat.PREAMBLE_BYTES)
@@ -58,11 +58,7 @@ final class SnapshotWriter {
         beginBlock();
     }
 
-    /**
-     * Adds the replicated rows that a view shows.
-     *
-     * @param stopping whether the member stops, and does not need the file any more
-     */
+    /** Writes the view's replicated rows. Aborts once {@code stopping} is true, or the backend is being replaced. */
     void copy(EngineView view, BooleanSupplier stopping) throws IOException, StorageException, AbortedException {
         int unchecked = 0;
         long checkedAt = position;
@@ -71,7 +67,7 @@ final class SnapshotWriter {
             try (RowCursor cursor = view.view().scan(next, new byte[0], null)) {
                 while (cursor.next()) {
                     if (LocalRows.contains(next, cursor.key())) {
-                        // The first release would store them as its own.
+                        // Omit member-local rows: a receiver on Garboard's first release would store them as its own.
                         continue;
                     }
                     row(cursor.key(), cursor.value());
@@ -87,7 +83,7 @@ final class SnapshotWriter {
         }
     }
 
-    /** The rows that follow are this table's. */
+    /** Starts a table, to which the following rows belong. */
     void table(Table next) throws IOException {
         endTable();
         table = next.name();
@@ -103,7 +99,7 @@ final class SnapshotWriter {
         }
     }
 
-    /** Adds a row; keys ascend. */
+    /** Adds a row. Keys must be in ascending order. */
     void row(byte[] key, byte[] value) throws IOException {
         put(SnapshotFormat.RECORD_ROW);
         putInt(key.length);
@@ -113,19 +109,19 @@ final class SnapshotWriter {
         rows++;
     }
 
-    /** Writes what is left and the trailer. Nothing is forced. */
+    /** Writes the buffered rows and the trailer. Does not fsync. */
     void finish() throws IOException {
         endTable();
         put(SnapshotFormat.RECORD_END);
         endBlock(SnapshotFormat.ROWS);
         beginBlock();
         TableRows.encode(counts, block);
-        // The digest of what is before this block; endBlock() adds to the digest, which is not asked any more then.
+        // The digest covers everything before this block. endBlock() updates it again, but that result is unused.
         block.put(sha256.digest());
         endBlock(SnapshotFormat.TRAILER);
     }
 
-    /** How long the file is so far. */
+    /** Returns the number of bytes written to the file so far. */
     long position() {
         return position;
     }

@@ -9,13 +9,10 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which log entry the state includes last. The engine has it as {@code consistent_index} and {@code term} in the meta
- * table, 8 bytes big-endian each, as etcd does.
+ * The last applied log entry; index 0 if there is none. As in etcd, the backend stores it as {@code consistent_index}
+ * and {@code term} in the meta table, each as 8 big-endian bytes.
  *
  * <p>Source: etcd's {@code server/storage/schema/cindex.go}.
- *
- * @param index the entry's index; 0 if none was ever applied
- * @param term the entry's term
  */
 public record AppliedPosition(long index, long term) {
 
@@ -24,7 +21,7 @@ public record AppliedPosition(long index, long term) {
     private static final byte[] INDEX = "consistent_index".getBytes(US_ASCII);
     private static final byte[] TERM = "term".getBytes(US_ASCII);
 
-    /** What {@code view} shows. */
+    /** Reads the position from the view's meta table. */
     public static AppliedPosition of(ReadView view) throws StorageException {
         return new AppliedPosition(number(view.get(Tables.META, INDEX)), number(view.get(Tables.META, TERM)));
     }
@@ -40,7 +37,7 @@ public record AppliedPosition(long index, long term) {
         return ByteBuffer.wrap(row).getLong();
     }
 
-    /** Adds the rows that say so. */
+    /** Adds the meta rows that record this position, unless no entry has been applied. */
     public void putTo(WriteBatch batch) {
         if (index > 0) {
             batch.put(Tables.META, INDEX, bytes(index));

@@ -1,15 +1,15 @@
 package io.garboard.core.storage;
 
 /**
- * When pending rows go down to the engine, and how much may wait.
+ * Limits the rows that are buffered in memory until the backend commits them.
  *
- * @param rowsMax rows of the live batch from which on it is full
- * @param sizeBytesMax bytes of keys and values of the live batch from which on it is full
- * @param frozenMax frozen batchs that may wait for the engine; with one more there is no room
+ * @param rowsMax the number of rows at which the current batch is full
+ * @param sizeBytesMax the size of keys and values at which the current batch is full
+ * @param frozenMax the number of closed batches that may wait for the backend before the buffer is full
  */
 public record BufferLimits(int rowsMax, long sizeBytesMax, int frozenMax) {
 
-    /** etcd's batch limit of 10,000 rows; 32 MiB of rows; two batchs waiting. */
+    /** Batches of 10,000 rows, as in etcd, or 32 MiB. Two batches may wait for the backend. */
     public static final BufferLimits DEFAULT = new BufferLimits(10_000, 32L << 20, 2);
 
     public BufferLimits {

@@ -13,19 +13,18 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The member's rows: written into a live batch in memory, readable at once, committed to the engine in batches behind
- * the log.
+ * A write buffer in front of the backend. Rows go to a <i>live</i> batch in memory, and are readable immediately. That
+ * batch is later <i>frozen</i>, and committed to the backend once the WAL has fsynced its entries.
  *
  * <h2>Threads</h2>
- * The methods of {@link RowWriter}, {@link #applied}, {@link #rotate}, {@link #rotateIfFull}, {@link #rotateIfIdle} and
- * {@link #flush} are confined to the apply loop. Reading, the figures and {@link #reclaimSpace} are for
- * any thread (the last: one at a time). Commits run on the {@link EngineCommitLoop}.
+ * The methods of {@link RowWriter}, {@link #applied(long, long)}, {@link #rotate}, {@link #rotateIfFull},
+ * {@link #rotateIfIdle} and {@link #flush} are confined to the apply loop. Reads and statistics are thread-safe.
+ * {@link #reclaimSpace} may run on any thread, one call at a time. Commits run on the {@link EngineCommitLoop}.
  *
- * <h2>When rows go down</h2>
- * The caller calls {@link #rotateIfFull} after every batch of commands and {@link #rotateIfIdle} when a commit
- * is due. When {@link BufferLimits#frozenMax} batches of rows wait already, there is no {@link #hasRoom} until the engine
- * has taken one: that is the back-pressure which bounds the memory of pending rows. Nothing here waits for the engine,
- * which may be full.
+ * <h2>Commits and backpressure</h2>
+ * Call {@link #rotateIfFull} after every batch of commands, and {@link #rotateIfIdle} when a commit is due. While more
+ * than {@link BufferLimits#frozenMax} batches wait, {@link #hasRoom} is false, which bounds the memory of pending rows.
+ * Writes never wait for the backend, which may be full.
  */
 public final class BufferedStorage implements RowWriter, AutoCloseable {
 
@@ -35,12 +34,12 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
     private final AtomicLong requestedIndex = new AtomicLong();
     private volatile long durableIndex;
     private volatile long walIndex = Long.MAX_VALUE;
-    /** Raised when another engine is put in place: what was to be committed to the old one is not any more. */
+    /** Incremented when the backend is replaced, which cancels the commits queued for the old one. */
     private volatile int engineNumber;
 
     /**
-     * Opens the buffer over an engine whose tables are {@link Tables#ALL}; reads where it stands and forces it, so that
-     * {@link #durableIndex} is right from the start.
+     * Creates a buffer over a backend with {@link Tables#ALL}. Reads the backend's applied position and fsyncs the
+     * backend, so that {@link #durableIndex} is correct from the start.
      */
     public BufferedStorage(StateMachineStorage engine, BufferLimits limits, EngineCommitLoop commits)
             throws StorageException {
@@ -63,22 +62,22 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
         pending.live().delete(table, key);
     }
 
-    /** Everything up to this entry is in the rows written so far; it is committed with them. */
+    /** Records the last applied entry. Its position is committed atomically with the rows written so far. */
     public void applied(long index, long term) {
         pending.applied(new AppliedPosition(index, term));
     }
 
-    /** The last entry whose rows are written. Any thread. */
+    /** Returns the last applied entry, whose rows may still be pending. Thread-safe. */
     public AppliedPosition applied() {
         return pending.applied();
     }
 
-    /** The last entry whose rows the engine has. Any thread. */
+    /** Returns the last entry whose rows are committed to the backend. Thread-safe. */
     public AppliedPosition committed() {
         return pending.committed();
     }
 
-    /** Asks the apply loop to commit the entries up to {@code index} without waiting for the commit interval. Any thread. */
+    /** Asks the apply loop to commit up to {@code index} without waiting for the commit interval. Thread-safe. */
     public void requestCommit(long index) {
         requestedIndex.accumulateAndGet(index, Math::max);
     }
@@ -87,50 +86,50 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
         return requestedIndex.get() > pending.committed().index();
     }
 
-    /** Whether the live batch changes anything but keys and leases. Apply loop. */
+    /** Returns whether the current batch changes any table other than keys and leases. Call on the apply loop. */
     public boolean hasPendingMetadata() {
         return pending.hasLiveMetadata();
     }
 
-    /** The last entry whose rows survive a crash of the machine: the log is needed only after it. Any thread. */
+    /** Returns the last entry that the backend has fsynced. Recovery needs only later WAL entries. Thread-safe. */
     public long durableIndex() {
         return durableIndex;
     }
 
-    /** Rows of later entries stay pending until the WAL has these too. Any thread. */
+    /** Sets the last index that the WAL has fsynced. Rows of later entries are not committed yet. Thread-safe. */
     public void walDurable(long index) {
         walIndex = index;
     }
 
-    /** Whether more should be written now. Apply loop. */
+    /** Returns whether the buffer has room for more rows. Call on the apply loop. */
     public boolean hasRoom() {
         return pending.hasRoom();
     }
 
     /**
-     * Whether a compaction may delete more. While the engine is busy it only keeps pace with the writes, which need the room. Apply
-     * loop.
+     * Returns whether a compaction may delete more rows now. While the backend is busy, deletions only keep pace with
+     * the writes, which need the buffer space. Call on the apply loop.
      */
     public boolean hasRoomForCompaction() {
         return pending.isOnlyLive() || pending.hasFewDeletions();
     }
 
-    /** Whether the engine has refused what waits, rather than being slow. Any thread. */
+    /** Returns whether the backend failed the last commit attempt, as opposed to being slow. Thread-safe. */
     public boolean isRefused() {
         return commits.isRefused();
     }
 
-    /** The engine's error while it {@link #isRefused}, otherwise empty. Any thread. */
+    /** Returns the backend's error message while {@link #isRefused}, and otherwise an empty string. Thread-safe. */
     public String refusal() {
         return commits.refusal();
     }
 
-    /** Whether the live batch has reached a limit. Apply loop. */
+    /** Returns whether the current batch has reached its row or size limit. Call on the apply loop. */
     public boolean isFull() {
         return pending.isLiveFull();
     }
 
-    /** Freezes the live batch if it has reached a limit; returns whether it had. */
+    /** Submits the current batch for commit if it is full. Returns whether it did. */
     public boolean rotateIfFull() throws StorageException {
         boolean full = pending.isLiveFull();
         if (full) {
@@ -139,7 +138,7 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
         return full;
     }
 
-    /** Freezes the live batch if it holds anything and the engine is idle; returns whether it did. */
+    /** Submits the current batch for commit if it has changes and the backend is idle. Returns whether it did. */
     public boolean rotateIfIdle() throws StorageException {
         boolean rotates = pending.isOnlyLive() && isDirty();
         if (rotates) {
@@ -149,20 +148,20 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
     }
 
     /**
-     * Freezes the live batch and hands it to the engine.
+     * Submits the current batch for commit, and starts a new one.
      *
-     * @throws StorageException the failure that stopped the commits; nothing written from then on will last
+     * @throws StorageException if an earlier failure has stopped all commits, so that no further write will persist
      */
     public void rotate() throws StorageException {
         commits.submit(new Commit(pending.freeze()));
     }
 
-    /** Whether anything has been written that the engine does not have yet. Apply loop. */
+    /** Returns whether there are writes that the backend has not committed. Call on the apply loop. */
     public boolean isDirty() {
         return pending.isDirty();
     }
 
-    /** On the commit loop. After a failure nothing more is tried: batches must not go down out of order. */
+    /** Commits one batch, on the commit loop. Skipped after a final failure, since batches must commit in order. */
     private final class Commit implements EngineCommitLoop.Step {
         private final PendingRows.Batch frozen;
         private final int forEngine = engineNumber;
@@ -209,7 +208,7 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
             try {
                 return VerifiedStorage.rowBytes(engineLock.engine());
             } catch (StorageException e) {
-                // Errs on the full side until the next commit.
+                // Overestimate the usage until the next commit.
                 return pending.usedBytes();
             }
         }
@@ -224,10 +223,10 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
     }
 
     /**
-     * Hands everything written so far to the engine.
+     * Submits everything written so far for commit.
      *
-     * @return completed with the applied position once the engine has it, or with the {@link StorageException} that
-     *     stopped the commits
+     * @return a future that completes with the applied position after the commit, or fails with the
+     *     {@link StorageException} that stopped the commits
      */
     public CompletableFuture<AppliedPosition> flush() throws StorageException {
         if (isDirty()) {
@@ -239,10 +238,9 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
     }
 
     /**
-     * Forces what has been committed to disk and raises {@link #durableIndex}. Any thread; what is pending is not waited
-     * for: a caller that wants that flushes first.
+     * Fsyncs the backend and advances {@link #durableIndex}. To include pending rows, flush first. Thread-safe.
      *
-     * @return completed with the durable index
+     * @return a future that completes with the durable position
      */
     public CompletableFuture<AppliedPosition> sync() {
         CompletableFuture<AppliedPosition> done = new CompletableFuture<>();
@@ -253,7 +251,7 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
         return done;
     }
 
-    /** On the commit loop. An engine that is being replaced needs no force any more. */
+    /** Fsyncs the backend, unless it is being replaced. Call on the commit loop. */
     private void syncNow() {
         StateMachineStorage engine = engineLock.tryAcquire();
         if (engine == null) {
@@ -272,7 +270,7 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
         }
     }
 
-    /** The last thing that a step does. */
+    /** Completes the future with the committed position or the failure. Returns true, which ends the calling step. */
     private boolean complete(CompletableFuture<AppliedPosition> done) {
         StorageException failed = pending.failure();
         if (failed == null) {
@@ -283,49 +281,49 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
         return true;
     }
 
-    /** Opens a reader; close it soon. Any thread. */
+    /** Opens a reader, which the caller must close promptly. Thread-safe. */
     public RowReader read() {
         return new RowReader(engineLock, pending.batches(), false);
     }
 
-    /** The same for committed commands, which cannot fail: it waits while the backend has no reader to spare. */
+    /** Opens a reader that waits if the backend has no free read view, since a committed command must not fail. */
     public RowReader readWaiting() {
         return new RowReader(engineLock, pending.batches(), true);
     }
 
-    /** How many readers use the engine now. Any thread. */
+    /** Returns the number of readers that are using the backend. Thread-safe. */
     public long openReaders() {
         return engineLock.users();
     }
 
-    /** Runs a task that reads for long, after those given before. Any thread; dropped once the storage is closed. */
+    /** Runs a long read task in the background, in submission order. Dropped after closing. Thread-safe. */
     public void executeInBackground(Runnable task) {
         commits.submitBackground(task);
     }
 
-    /** The room that committed rows take. */
+    /** Returns the backend's size on disk, which excludes pending rows. */
     public StorageSize size() throws StorageException {
         return engineLock.size();
     }
 
-    /** The bytes of keys and values that wait to be committed. Any thread. */
+    /** Returns the size of the keys and values that wait to be committed. Thread-safe. */
     public long pendingBytes() {
         return pending.sizeBytes();
     }
 
-    /** The bytes of all rows, pending ones included, whatever the engine makes of them. Cheap; any thread. */
+    /** Returns the logical size of all rows, including pending ones. Cheap and thread-safe. */
     public long usedBytes() {
         return pending.usedBytes();
     }
 
-    /** Opens a view of the engine for a long reading. Any thread; close it as soon as it {@link EngineView#isAwaited}. */
+    /** Opens a view for a long scan. Close it once {@link EngineView#isAwaited}. Thread-safe. */
     public EngineView openEngineView() throws StorageException {
         return new EngineView(engineLock);
     }
 
     /**
-     * See {@link StateMachineStorage#reclaimSpace(long, BooleanSupplier)}. It is broken off too when another engine is
-     * about to take this one's place, and then begun again on that.
+     * Calls {@link StateMachineStorage#reclaimSpace(long, BooleanSupplier)}. If the backend is about to be replaced,
+     * the call is canceled and, unless it has freed space, retried on the new backend.
      */
     public long reclaimSpace(long stepBytesMax, BooleanSupplier stopping) throws StorageException {
         while (true) {
@@ -341,7 +339,7 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
         }
     }
 
-    /** See {@link StateMachineStorage#rewrite}. Begun again if another engine takes this one's place. */
+    /** Calls {@link StateMachineStorage#rewrite}, and starts over if the backend is replaced meanwhile. */
     public boolean rewrite(BooleanSupplier stopping) throws StorageException {
         while (true) {
             StateMachineStorage engine = engineLock.acquire();
@@ -357,12 +355,12 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
     }
 
     /**
-     * Puts another engine in the place of this one, and drops everything that is pending. Readers wait until {@code loaded}
-     * has run: before it no reader sees a row of the other engine, after it all do. Waits for what is
-     * being committed, for open readers and engine views. Confined to the apply loop, between batches.
+     * Replaces the backend, and drops all pending rows. First waits for the running commit, and for open readers and
+     * views. New readers wait until {@code loaded} has run, so all of them switch at once. Call on the apply loop,
+     * between batches.
      *
-     * @param loaded switches over to what the other engine holds
-     * @throws StorageException of the replacement: the member must stop, there is no engine any more
+     * @param loaded switches the in-memory state to the new backend's content
+     * @throws StorageException if the replacement fails; the member then has no backend, and must stop
      */
     public void replaceEngine(EngineReplacement replacement, EngineContent loaded) throws StorageException {
         endCommits();
@@ -387,28 +385,27 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
         }
     }
 
-    /** Puts another engine in the place of the one in use. Called on the apply loop, while there are no readers. */
+    /** Replaces the current backend. Called on the apply loop, while there are no readers. */
     @FunctionalInterface
     public interface EngineReplacement {
 
         /**
-         * Closes {@code old} and opens the other.
+         * Closes {@code old}, and returns the new backend, opened and fully fsynced.
          *
-         * @return the other engine, with everything in it forced
-         * @throws StorageException what is there now is unknown: the member stops, and its next start puts it in order
+         * @throws StorageException if the state on disk is unknown; the member stops, and its next start recovers
          */
         StateMachineStorage replace(StateMachineStorage old) throws StorageException;
     }
 
-    /** Takes over what an engine holds, while there are no readers. */
+    /** Loads the in-memory state from a new backend. Called while there are no readers. */
     @FunctionalInterface
     public interface EngineContent {
-        /** {@code view} is closed by the caller. */
+        /** Loads the state from {@code view}, which the caller closes. */
         void accept(ReadView view) throws StorageException;
     }
 
-    /** What is being committed comes to its end; what waits for it is dropped when its turn comes. */
-    @SuppressWarnings("NonAtomicVolatileUpdate") // one writer
+    /** Cancels the queued commits, and waits for the running one to finish. */
+    @SuppressWarnings("NonAtomicVolatileUpdate") // only the apply loop writes
     private void endCommits() {
         engineNumber++;
         CompletableFuture<Boolean> through = new CompletableFuture<>();
@@ -417,22 +414,18 @@ public final class BufferedStorage implements RowWriter, AutoCloseable {
             through.join();
         } else {
             while (!through.isDone() && commits.help()) {
-                // A step that waits to be tried again finds out by itself that it is not wanted any more.
+                // Run the queued steps on this thread. A commit that awaits a retry detects the cancellation itself.
             }
         }
     }
 
-    /** Commits what is pending, stops the commit loop and closes the engine. Called once, after the apply loop ended. */
+    /** Commits pending rows, stops the commit loop and closes the backend. Call once, after the apply loop ends. */
     @Override
     public void close() throws StorageException {
         close(engine -> {});
     }
 
-    /**
-     * The same.
-     *
-     * @param last gets the engine before it is closed, if it has taken everything
-     */
+    /** Like {@link #close()}, but first passes the backend to {@code last} if every commit succeeded. */
     public void close(Consumer<StateMachineStorage> last) throws StorageException {
         commits.stopTryingAgain();
         try {

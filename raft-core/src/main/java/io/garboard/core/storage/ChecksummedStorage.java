@@ -19,19 +19,19 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Any engine, with rows that prove that they are what was written. Behind each value are 4 bytes, big-endian: its CRC32C,
- * combined with a number that its table and key make. Every read compares it, so a row that has changed on disk, or turns
- * up under another key, is an error and never an answer. Thread-safe as the engine is.
+ * Adds row checksums to any backend. Each value is followed by 4 big-endian bytes: its CRC32C, XORed with a hash of its
+ * table and key. Every read verifies them, so a row that is corrupt, or found under another key, causes an error and is
+ * never returned. As thread-safe as the wrapped backend.
  */
 public final class ChecksummedStorage extends ForwardingStorage {
 
-    /** A row that only engines with checksums have, from their first batch on. */
+    /** The key of the meta row that marks a backend as having checksums. The first commit writes it. */
     private static final byte[] MARK = "row_checksums".getBytes(US_ASCII);
 
     private static final byte[] EMPTY = {};
     private static final byte[] MARK_VALUE = Checksum.append(Tables.META, MARK, EMPTY);
     private static final int ROWS_TRIED = 8;
-    /** How much longer a value is in the engine. */
+    /** The bytes that the checksum adds to each stored value. */
     public static final int CHECKSUM_BYTES = Integer.BYTES;
 
     private final StateMachineStorage engine;
@@ -42,9 +42,9 @@ public final class ChecksummedStorage extends ForwardingStorage {
     }
 
     /**
-     * Makes an empty engine one with checksums. One that an earlier build has filled without them is returned as it is.
+     * Wraps a backend that is empty or has checksums. One that an earlier build filled without them is returned as is.
      *
-     * @throws StorageException if it cannot be read; it is closed then
+     * @throws StorageException if the backend cannot be read, in which case it is closed
      */
     public static StateMachineStorage of(StateMachineStorage engine) throws StorageException {
         boolean done = false;
@@ -69,7 +69,7 @@ public final class ChecksummedStorage extends ForwardingStorage {
         }
     }
 
-    /** Whether one of the first rows of a table has one: then the mark itself has changed on disk. */
+    /** Returns whether any table's first rows have a valid checksum, which shows that only the marker is corrupt. */
     private static boolean hasChecksums(ReadView view) throws StorageException {
         Checksum checksum = new Checksum();
         for (Table table : Tables.ALL) {
@@ -85,7 +85,7 @@ public final class ChecksummedStorage extends ForwardingStorage {
         return false;
     }
 
-    /** Whether a row of table meta is about checksums, and says nothing about the state. */
+    /** Returns whether this meta key is the marker for checksums, which is not part of the replicated state. */
     public static boolean isMark(byte[] metaKey) {
         return Arrays.equals(metaKey, MARK);
     }
@@ -111,12 +111,12 @@ public final class ChecksummedStorage extends ForwardingStorage {
         return new CheckedView(engine.openReadView());
     }
 
-    // ---- damage ----
+    // ---- corruption ----
 
-    /** A row that has changed on disk; {@code value} is what is there, with its checksum. */
+    /** A row whose checksum does not match. {@code value} is the stored bytes, including the checksum. */
     public record DamagedRow(Table table, ByteString key, ByteString value) {}
 
-    /** Looks at all rows for damage. */
+    /** Scans all tables, and returns the rows whose checksum does not match. */
     public List<DamagedRow> damagedRows() throws StorageException {
         List<DamagedRow> damaged = new ArrayList<>();
         Checksum checksum = new Checksum();
@@ -137,20 +137,20 @@ public final class ChecksummedStorage extends ForwardingStorage {
     }
 
     /**
-     * Computes checksums, one after the other. Each list and each start goes through it with every row: so one call of the
-     * JVM's CRC32C for the value, and arithmetic for the rest.
+     * Computes row checksums; not thread-safe. Range reads and startup run this for every row, so it uses a single
+     * CRC32C call for the value, and plain arithmetic for the table and key.
      */
     private static final class Checksum {
 
         private static final int SPREAD = 0x9E3779B1;
 
         private final CRC32C crc = new CRC32C();
-        /** The memory that was looked at last, and another window on it, whose position may be changed. */
+        /** The last buffer checked. {@link #window} is a cached duplicate of it, whose position may be changed. */
         private ByteBuffer memory = ByteBuffer.allocate(0);
 
         private ByteBuffer window = memory;
 
-        /** The value as the engine gets it. */
+        /** Returns a copy of the value with its checksum appended. */
         static byte[] append(Table table, byte[] key, byte[] value) {
             CRC32C crc = new CRC32C();
             crc.update(value);
@@ -163,7 +163,7 @@ public final class ChecksummedStorage extends ForwardingStorage {
             return (Arrays.hashCode(key) * 31 + table.id()) * SPREAD;
         }
 
-        /** The value without its checksum. */
+        /** Verifies a stored value, and returns it without its checksum. */
         byte[] strip(Table table, byte[] key, byte[] stored) throws StorageException {
             if (!matches(table, key, ByteBuffer.wrap(stored), 0, stored.length)) {
                 throw damaged(table, key);
@@ -171,7 +171,7 @@ public final class ChecksummedStorage extends ForwardingStorage {
             return Arrays.copyOf(stored, stored.length - CHECKSUM_BYTES);
         }
 
-        @SuppressWarnings("ReferenceEquality") // the same memory, not the same bytes
+        @SuppressWarnings("ReferenceEquality") // compares buffer identity, not content
         boolean matches(Table table, byte[] key, ByteBuffer row, int offset, int sizeBytes) {
             int end = offset + sizeBytes - CHECKSUM_BYTES;
             if (end < offset) {
@@ -290,17 +290,15 @@ public final class ChecksummedStorage extends ForwardingStorage {
         }
     }
 
-    /**
-     * Hands each value on once it has been compared with its checksum: from where it lies, if the engine shows it there.
-     */
+    /** Verifies each value's checksum before passing it on, without a copy if the backend exposes its own memory. */
     private static final class CheckedTarget implements ValueTarget {
 
-        /** Reads from the engine; returns how many values it has given. */
+        /** A read from the backend, which returns the number of values that it delivered. */
         interface Reading {
             int run() throws StorageException;
         }
 
-        /** Crosses the engine, which knows nothing of checksums. */
+        /** Carries a checksum mismatch up through the backend's code, which knows nothing of checksums. */
         private static final class MismatchException extends RuntimeException {
             private static final long serialVersionUID = 1L;
         }
@@ -310,7 +308,7 @@ public final class ChecksummedStorage extends ForwardingStorage {
         private final ValueTarget target;
         private List<byte[]> keys = List.of();
         private int given;
-        /** What {@link #room} was asked for, as long as the engine may still be writing there. */
+        /** The buffer that {@link #room} last returned. It is not verified yet, as the backend may still fill it. */
         private @Nullable ByteBuffer copied;
 
         CheckedTarget(Checksum checksum, Table table, ValueTarget target) {
@@ -319,7 +317,7 @@ public final class ChecksummedStorage extends ForwardingStorage {
             this.target = target;
         }
 
-        /** The values will be those of these keys, in this order. */
+        /** Sets the keys whose values will be delivered, in order, and returns them. */
         List<byte[]> following(List<byte[]> expected) {
             keys = expected;
             return expected;

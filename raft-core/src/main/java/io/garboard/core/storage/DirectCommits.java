@@ -8,19 +8,22 @@ import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Commits outside the {@link EngineCommitLoop}: at startup, and while a swap, a snapshot or a restore fills a backend. */
+/**
+ * Commits outside the {@link EngineCommitLoop}: at startup, and while a change of backend, a snapshot or a restore
+ * fills a backend.
+ */
 public final class DirectCommits {
 
     private static final Logger LOG = LoggerFactory.getLogger(DirectCommits.class);
 
-    /** The pauses add up to ten seconds. */
+    /** With exponential backoff, these retries take about ten seconds in total. */
     private static final int RETRIES = 10;
 
     private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private DirectCommits() {}
 
-    /** Retries TRANSIENT failures. FULL fails at once, so that the caller can give its space back. */
+    /** Commits the batch, and retries TRANSIENT failures. FULL fails at once, so that the caller can free space. */
     public static void commit(StateMachineStorage backend, WriteBatch batch) throws StorageException {
         for (int retries = 0; ; retries++) {
             try {

@@ -14,23 +14,22 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commits to the engine: one step after the other, in the order they were submitted, on one worker. A second worker serves
- * long reads in the background.
+ * Runs backend commits and fsyncs on one worker, in submission order. A second worker runs long background reads.
  *
- * <p>A step that asks to be tried again keeps its place: what was submitted after it waits. The queue needs no bound of its
- * own: {@link BufferedStorage} keeps at most {@link BufferLimits#frozenMax} commits in it.
+ * <p>A step that needs a retry stays at the head of the queue, and later steps wait. The queue needs no bound of its
+ * own, because {@link BufferLimits#frozenMax} limits the commits that {@link BufferedStorage} submits.
  */
 public final class EngineCommitLoop implements AutoCloseable {
 
-    /** A piece of work on the engine. */
+    /** An operation on the backend, such as a commit or an fsync. */
     interface Step {
-        /** Works. Returns false if it is to be tried again after a pause. */
+        /** Runs the step. Returns false to be retried after a pause. */
         boolean run();
     }
 
     private static final long RETRY_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** When it is not the engine that a step waits for, but an fsync of the WAL. */
+    /** The retry delay for a commit that waits for a WAL fsync, rather than for the backend. */
     private static final long WAL_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
     private final Worker worker;
@@ -39,7 +38,7 @@ public final class EngineCommitLoop implements AutoCloseable {
     private final LongSupplier nanoClock;
     private final DurationObserver commitDurations;
     private final StorageFaultListener faults;
-    /** The first one is being worked on, or waits to be tried again. Guarded by itself, as {@link #running} is. */
+    /** The queue, whose head is running or awaits a retry. Its monitor guards both it and {@link #running}. */
     private final ArrayDeque<Step> steps = new ArrayDeque<>();
 
     private boolean running;
@@ -47,15 +46,15 @@ public final class EngineCommitLoop implements AutoCloseable {
     private volatile boolean refused;
     private volatile String lastError = "";
 
-    /** A loop on real threads. */
+    /** Creates a loop that uses system threads and the system clock. */
     public EngineCommitLoop(DurationObserver commitDurations, StorageFaultListener faults) {
         this(MemberThreads.system(), System::nanoTime, commitDurations, faults);
     }
 
     /**
-     * A loop on workers of {@code threads}.
+     * Creates a loop on workers of {@code threads}.
      *
-     * @param commitDurations gets each batch's time in the engine, retries included
+     * @param commitDurations records the duration of each batch's commit, including retries
      */
     public EngineCommitLoop(
             MemberThreads threads,
@@ -102,26 +101,26 @@ public final class EngineCommitLoop implements AutoCloseable {
         }
     }
 
-    /** Runs a task that reads for long, on a worker of its own; after {@link #close} it is dropped. */
+    /** Runs a long read task on the background worker. The task is dropped after {@link #close}. */
     void submitBackground(Runnable task) {
         try {
             background.execute(task);
         } catch (RejectedExecutionException e) {
-            // Closed: no caller waits for the outcome.
+            // The loop is closed, so no caller waits for the result.
         }
     }
 
-    /** Whether a caller may wait for a step: see {@link Worker#mayBeWaitedFor}. */
+    /** Returns whether another thread runs the steps, so that a caller may block on one. */
     boolean mayBeWaitedFor() {
         return worker.mayBeWaitedFor();
     }
 
-    /** Runs steps on the caller's thread where no other thread would; see {@link Worker#help}. */
+    /** Runs steps on the caller's thread, for the single-threaded simulation; see {@link Worker#help}. */
     boolean help() {
         return worker.help();
     }
 
-    /** One try to commit a batch. Null if the engine has it. On the loop. */
+    /** Makes one attempt to commit. Returns the failure, or null on success. Call on the commit loop. */
     @Nullable
     StorageException tryCommit(StateMachineStorage engine, WriteBatch batch) {
         try {
@@ -137,12 +136,12 @@ public final class EngineCommitLoop implements AutoCloseable {
         }
     }
 
-    /** Whether to try the batch again. A loop that is being closed does not: the log has everything. */
+    /** Returns whether to retry a failed commit. A closing loop never retries, since the WAL has the entries. */
     boolean triesAgain(StorageException failure, int attempts) {
         return faults.commitFailed(failure, attempts) == StorageFaultListener.Decision.RETRY && !closing;
     }
 
-    /** Whether the engine has not taken the last batch that it was given. Any thread. */
+    /** Returns whether the backend failed the last commit attempt. Thread-safe. */
     boolean isRefused() {
         return refused;
     }
@@ -159,12 +158,15 @@ public final class EngineCommitLoop implements AutoCloseable {
         return nanoClock.getAsLong();
     }
 
-    /** A batch is through, one way or the other. */
+    /** Records the duration of a commit, whether it succeeded or failed. */
     void observe(long startNanos) {
         commitDurations.observeNanos(nanoClock.getAsLong() - startNanos);
     }
 
-    /** Forces the engine. A failed force leaves everything unknown, so there is no second try. On the loop. */
+    /**
+     * Fsyncs the backend, and returns the failure or null. Never retries, because the state on disk is unknown after a
+     * failed fsync. Call on the commit loop.
+     */
     @Nullable
     StorageException sync(StateMachineStorage engine) {
         StorageException failure;
@@ -184,19 +186,19 @@ public final class EngineCommitLoop implements AutoCloseable {
         return new StorageException(StorageException.Kind.CORRUPT, "the backend failed unexpectedly: " + e, e);
     }
 
-    /** From now on what fails is not tried again: the futures that wait for it fail. */
+    /** Disables retries. From now on, a failed commit also fails the futures that wait for it. */
     void stopTryingAgain() {
         closing = true;
     }
 
-    /** Runs what was submitted, each step with one more try at most, then ends. */
+    /** Runs the submitted steps, with at most one more attempt each, and stops the workers. */
     @Override
     public void close() {
         stopTryingAgain();
         stalls.close();
         background.close(Long.MAX_VALUE);
         worker.close(Long.MAX_VALUE);
-        // What waited to be tried again gets its last try here.
+        // A step that was waiting for a retry gets its last attempt here.
         run();
     }
 }

@@ -11,17 +11,16 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 
 /**
- * Fills an engine that is empty with rows from elsewhere, in batches: the engine may take one while the next is put
- * together.
+ * Bulk-loads rows into an empty backend. One batch can be committed while the next is assembled.
  *
- * <p>Confined to one thread, and the executor's. The engine must not be closed before {@link #finish} has returned, or
- * {@link #abandon}.
+ * <p>Confined to one thread; commits run on the executor. Do not close the backend before {@link #finish} or
+ * {@link #abandon} has returned.
  */
 public final class EngineLoader {
 
     private static final int BATCH_ROWS = 10_000;
 
-    /** Three copies of a batch can be on the heap, in half of a restore's share. */
+    /** Sized so that three copies of a batch fit into half of the heap that a restore may use. */
     private static final long BATCH_BYTES = Math.min(8L << 20, HeapBudget.restoreBytes() / 6);
 
     private final StateMachineStorage engine;
@@ -29,13 +28,13 @@ public final class EngineLoader {
     private WriteBatch batch = new WriteBatch();
     private CompletableFuture<Void> committed = CompletableFuture.completedFuture(null);
 
-    /** {@code commits} runs one task at a time; {@code Runnable::run} does all in one thread. */
+    /** Creates a loader. {@code commits} runs one task at a time; {@code Runnable::run} commits synchronously. */
     public EngineLoader(StateMachineStorage engine, Executor commits) {
         this.engine = engine;
         this.commits = commits;
     }
 
-    /** A failure of the engine, for callers who read rows from a file at the same time. */
+    /** Wraps a backend failure as an {@link IOException}, so that it can pass through code that reads a file. */
     public static final class EngineFailure extends IOException {
         private static final long serialVersionUID = 1;
 
@@ -51,7 +50,7 @@ public final class EngineLoader {
         }
     }
 
-    /** Adds a row. Keys of a table ascend. */
+    /** Adds a row. The keys of each table must be in ascending order. */
     public void put(Table table, byte[] key, byte[] value) throws EngineFailure {
         batch.put(table, key, value);
         commitIfFull();
@@ -67,14 +66,14 @@ public final class EngineLoader {
         }
     }
 
-    /** Everything is on disk when it returns. */
+    /** Commits the remaining rows, and fsyncs the backend. */
     public void finish() throws StorageException {
         commit();
         await();
         engine.sync();
     }
 
-    /** There will be no more rows; nothing is under way any more when it returns. */
+    /** Cancels the load. Waits for a running commit to end, and ignores its result. */
     public void abandon() {
         committed.exceptionally(failure -> null).join();
     }

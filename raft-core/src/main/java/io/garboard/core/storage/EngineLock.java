@@ -12,13 +12,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets another engine take the place of the one in use. All but the commit loop use the engine between {@link #acquire} and
- * {@link #release}, any number of them at once; the apply loop takes it from them with {@link #lock}, which waits until all
- * have released it, while those who come wait for {@link #unlock}.
+ * A read-write lock that allows the backend to be replaced. Readers, but not the commit loop, use the backend between
+ * {@link #acquire} and {@link #release}. The apply loop takes exclusive access with {@link #lock}, which waits for the
+ * current readers. New readers wait for {@link #unlock}.
  *
- * <p>Users are counted on striped counters, so that readers do not slow each other down. Invariant: a reader counts itself
- * in before it looks whether the engine is locked, and the apply loop locks it before it counts; and since it sums up the
- * releases before the acquisitions, equal sums mean that there is no user who did not see the lock.
+ * <p>Striped counters keep readers from contending. A reader increments its counter before it checks the lock flag, and
+ * the apply loop sets the flag before it sums the counters. It sums releases before acquisitions, so equal sums prove
+ * that no reader is left that missed the flag.
  */
 final class EngineLock {
 
@@ -41,14 +41,14 @@ final class EngineLock {
         this.engine = engine;
     }
 
-    /** For the commit loop, which does nothing while the engine is locked. */
+    /** Returns the backend without acquiring it. Safe on the commit loop, which is idle during a replacement. */
     StateMachineStorage engine() {
         return engine;
     }
 
-    // ---- users, any thread ----
+    // ---- readers, on any thread ----
 
-    /** The engine, to be used until {@link #release}. Waits while it is locked. */
+    /** Returns the backend for use until {@link #release}. Blocks while the backend is being replaced. */
     StateMachineStorage acquire() throws StorageException {
         while (true) {
             StateMachineStorage current = tryAcquire();
@@ -59,7 +59,7 @@ final class EngineLock {
         }
     }
 
-    /** The same without waiting; null if the engine is locked, and then there is nothing to release. */
+    /** Acquires the backend without blocking. Returns null if it is locked; do not call {@link #release} then. */
     @Nullable
     StateMachineStorage tryAcquire() {
         acquired.increment();
@@ -74,7 +74,7 @@ final class EngineLock {
         released.increment();
     }
 
-    /** Acquires the engine and opens a view; {@link #release} after closing it. */
+    /** Acquires the backend and opens a view. Call {@link #release} after closing the view. */
     ReadView openReadView() throws StorageException {
         StateMachineStorage current = acquire();
         boolean opened = false;
@@ -83,7 +83,7 @@ final class EngineLock {
             opened = true;
             return view;
         } catch (StorageException e) {
-            // Clients get only "too many requests".
+            // Log the cause, because clients see only "too many requests".
             if (e.kind() == StorageException.Kind.TRANSIENT && System.nanoTime() - warnedNanos >= WARN_NANOS) {
                 warnedNanos = System.nanoTime();
                 LOG.warn("the backend cannot open a read view: {}", e.getMessage());
@@ -96,7 +96,7 @@ final class EngineLock {
         }
     }
 
-    /** The same, but waits while the backend has no reader to spare. */
+    /** Like {@link #openReadView}, but retries while the backend has no free read view. */
     ReadView awaitReadView() throws StorageException {
         while (true) {
             try {
@@ -112,7 +112,7 @@ final class EngineLock {
         }
     }
 
-    /** While the engine is locked: the size as it was asked last. */
+    /** Returns the backend's size, or the last known size while the backend is being replaced. */
     StorageSize size() throws StorageException {
         StateMachineStorage current = tryAcquire();
         if (current != null) {
@@ -125,7 +125,7 @@ final class EngineLock {
         return lastSize;
     }
 
-    /** Whether the apply loop waits for the engine: who uses it for long asks every few milliseconds, and releases it. */
+    /** Returns whether a replacement is pending. Long readers must check every few milliseconds, and release. */
     boolean isLocked() {
         return locked;
     }
@@ -151,9 +151,9 @@ final class EngineLock {
     // ---- apply loop ----
 
     /**
-     * Locks the engine, and waits until all users have released it.
+     * Locks the backend, and waits until all readers have released it.
      *
-     * @param mayWait whether there are other threads at all; without, a reader that is open would stay so
+     * @param mayWait false if there are no other threads to close an open reader, which is then an error
      */
     void lock(boolean mayWait) {
         locked = true;
@@ -180,7 +180,7 @@ final class EngineLock {
         return users() != 0;
     }
 
-    /** Another engine from now on. It is locked. */
+    /** Switches to another backend. Call only while holding the lock. */
     void replace(StateMachineStorage other) {
         engine = other;
     }
@@ -190,7 +190,7 @@ final class EngineLock {
         notifyAll();
     }
 
-    /** There is no engine any more: readers that wait for it fail. The member stops. */
+    /** Fails all waiting and future readers, after a failed replacement has left the member without a backend. */
     synchronized void abandon() {
         broken = true;
         notifyAll();

@@ -9,10 +9,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads every row of the storage engine again and again, a little at a time, so that damage is found while other members
- * still have the data, and not by whoever needs it.
+ * Reads every row of the backend in slow, repeated passes, so that corruption is found before a client needs the row,
+ * and while other members still have the data.
  *
- * <p>{@link #tick} is for one thread and never waits; what it begins runs in the storage's background.
+ * <p>Call {@link #tick} from one thread. It never blocks; the reads run on the storage's background worker.
  */
 public final class EngineScrub {
 
@@ -21,10 +21,10 @@ public final class EngineScrub {
     /** How often {@link #tick} is to be called. */
     public static final long TICK_MILLIS = 1_000;
 
-    /** A gigabyte takes a quarter of an hour. */
+    /** At this rate, scanning a gigabyte takes about a quarter of an hour. */
     private static final long BYTES_A_TICK = 1 << 20;
 
-    /** Between two passes. */
+    /** The pause between two full scans of the backend. */
     static final int PAUSE_TICKS = 3_600;
 
     private static final byte[] FIRST = {};
@@ -35,7 +35,7 @@ public final class EngineScrub {
     private volatile boolean reading;
     private volatile boolean stopped;
 
-    // Of the pass that is under way; one slice after the other is read, which the flag above hands over.
+    // The state of the current pass. Chunks are read one at a time, and the volatile "reading" flag publishes it.
     private int table;
     private byte[] from = FIRST;
     private long rows;
@@ -46,9 +46,9 @@ public final class EngineScrub {
     private volatile boolean hasFoundDamage;
 
     /**
-     * Begins with the first {@link #tick}, or pauses first if everything has just been read.
+     * Creates a scrubber that starts at the first {@link #tick}, or after a pause if {@code hasJustBeenRead}.
      *
-     * @param damage hears of each row that has changed on disk, and of each table that cannot be read on; in the background
+     * @param damage called on the background worker for each corrupt row, and each table whose scan fails
      */
     public EngineScrub(BufferedStorage storage, boolean hasJustBeenRead, Consumer<StorageException> damage) {
         this.storage = storage;
@@ -56,17 +56,17 @@ public final class EngineScrub {
         this.damage = damage;
     }
 
-    /** How many places the last whole pass found damaged. Any thread. */
+    /** Returns the number of corrupt rows and tables that the last complete pass found. Thread-safe. */
     public long damagedRows() {
         return damagedRows;
     }
 
-    /** Whether any pass has found something, also the one that is under way. Any thread. */
+    /** Returns whether any pass, including the current one, has found corruption. Thread-safe. */
     public boolean hasFoundDamage() {
         return hasFoundDamage;
     }
 
-    /** Goes on, unless it pauses, or what was begun last has not ended. */
+    /** Starts to read the next chunk, unless the scrubber is between passes or the previous read is still running. */
     public void tick() {
         if (reading) {
             return;
@@ -89,7 +89,7 @@ public final class EngineScrub {
         });
     }
 
-    /** Cancels a table scan in progress, which would delay the shutdown. Any thread. */
+    /** Cancels a table scan in progress, which would delay the shutdown. Thread-safe. */
     public void stop() {
         stopped = true;
     }
@@ -118,14 +118,14 @@ public final class EngineScrub {
             }
         } catch (StorageException e) {
             if (e.kind() == StorageException.Kind.CORRUPT) {
-                // What follows in this table cannot be found any more.
+                // The rest of this table is unreachable, so continue with the next.
                 found(e);
                 nextTable();
             }
         }
     }
 
-    /** Returns how much may still be read; nothing is left of the table if that is more than none. */
+    /** Reads about {@code bytes} of a table. Returns the unused bytes, which are positive only at the table's end. */
     private long read(EngineView view, Table rowsOf, long bytes) throws StorageException {
         long left = bytes;
         try (RowCursor cursor = view.view().scan(rowsOf, from, null)) {
@@ -140,7 +140,7 @@ public final class EngineScrub {
             }
         }
         if (damaged == 0) {
-            // Slices cannot see that a row is missing.
+            // Partial scans cannot detect a missing row, so check the table's digest with one full scan.
             VerifiedStorage.verify(view.view(), rowsOf, () -> stopped || view.isAwaited());
         }
         nextTable();
@@ -165,7 +165,7 @@ public final class EngineScrub {
     }
 
     private void found(StorageException e) {
-        // An unchecked exception says nothing about the rows.
+        // An unchecked exception from the backend is no evidence of corruption.
         UncheckedBackendFailure.rethrow(e);
         damaged++;
         hasFoundDamage = true;

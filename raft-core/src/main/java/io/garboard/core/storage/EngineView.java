@@ -4,8 +4,8 @@ import io.garboard.spi.storage.ReadView;
 import io.garboard.spi.storage.StorageException;
 
 /**
- * A view of the engine alone, rows that are pending left out, for reading everything there is: it shows exactly the state
- * as of {@link #applied}. Used by one thread, which asks {@link #isAwaited} at least every few milliseconds.
+ * A view of the backend without the pending rows, for full scans. It shows exactly the state as of {@link #applied}.
+ * Confined to one thread, which must check {@link #isAwaited} every few milliseconds.
  */
 public final class EngineView implements AutoCloseable {
 
@@ -37,7 +37,7 @@ public final class EngineView implements AutoCloseable {
         return applied;
     }
 
-    /** Whether another engine is about to take this one's place, and everything waits for this view to be closed. */
+    /** Returns whether the backend is about to be replaced, so that the member is blocked until this view closes. */
     public boolean isAwaited() {
         return engineLock.isLocked();
     }
@@ -54,7 +54,7 @@ public final class EngineView implements AutoCloseable {
         }
     }
 
-    /** False for a format 1 engine, whose rows cannot be verified. */
+    /** Returns whether the backend has table digests. One in data format 1 has none, and cannot be verified. */
     public boolean hasDigests() throws StorageException {
         return TableDigests.read(view()) != null;
     }

@@ -13,15 +13,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Rows of table meta that describe one engine and are not replicated state: the index checkpoint, the table digests and the
- * WAL id.
+ * The meta rows that describe one backend and are not replicated: the index checkpoint, table digests and WAL ID.
  *
- * <p>All keys begin with {@code key_index}. Earlier releases leave that range out of snapshots and delete it at startup, so a
- * rollback cannot leave a stale row behind.
+ * <p>All keys begin with {@code key_index}. Earlier releases leave that range out of snapshots and delete it at
+ * startup, so a rollback cannot leave a stale row behind.
  */
 public final class LocalRows {
 
-    /** The prefix of the index checkpoint's rows. Not format 3's, which its release would keep without updating. */
+    /**
+     * The key prefix of the index checkpoint's rows. It differs from an earlier release's prefix, because after a
+     * rollback that release would keep the rows without updating them.
+     */
     public static final String CHECKPOINT = "key_index-c2.";
 
     private static final Logger LOG = LoggerFactory.getLogger(LocalRows.class);
@@ -38,7 +40,10 @@ public final class LocalRows {
                 && Arrays.compareUnsigned(key, END) < 0;
     }
 
-    /** Deletes all but the WAL id, so that the next start reads and verifies every row. Nobody else may write meanwhile. */
+    /**
+     * Deletes the local rows except the WAL ID, so that the next start reads and verifies every row. There must be no
+     * concurrent writer.
+     */
     public static void delete(StateMachineStorage engine) {
         deleteRows(engine, false);
     }
@@ -66,7 +71,7 @@ public final class LocalRows {
         }
     }
 
-    /** The key of the row that names the WAL which this engine belongs to. */
+    /** Returns the key of the row that identifies the WAL to which the backend belongs. */
     public static byte[] walId() {
         return "key_index-wal".getBytes(US_ASCII);
     }

@@ -11,8 +11,8 @@ import java.util.concurrent.ConcurrentNavigableMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Pending rows and the engine's, as one ascending walk: of equal keys the newest source's row holds, and a row that it
- * calls deleted is left out.
+ * Merges pending rows and the backend's rows in ascending key order. For equal keys the newest source wins, and the row
+ * is skipped if that source has deleted it.
  */
 final class MergedCursor implements RowCursor {
 
@@ -52,7 +52,7 @@ final class MergedCursor implements RowCursor {
         return heads[0] != null;
     }
 
-    /** Moves every source that stands on the current key past it. */
+    /** Advances every source that is positioned at the current key. */
     private void passCurrent() throws StorageException {
         if (current < 0) {
             return;
@@ -65,7 +65,7 @@ final class MergedCursor implements RowCursor {
         }
     }
 
-    /** The newest source among those with the least key; -1 at the end. */
+    /** Returns the index of the newest source among those with the smallest key; -1 if all are exhausted. */
     private int least() {
         int least = -1;
         for (int i = 0; i < sources.length; i++) {
@@ -102,22 +102,22 @@ final class MergedCursor implements RowCursor {
         /** Moves to the next row. Returns its key, which the merge compares, or null past the end. */
         byte @Nullable [] next() throws StorageException;
 
-        /** Not of a row that is gone. */
+        /** Returns the current row's value. Must not be called for a deleted row. */
         byte[] value() throws StorageException;
 
-        /** The same, without an array of its own where the source can. */
+        /** Writes the current row's value to {@code target}, without an intermediate array if possible. */
         default void value(ValueTarget target) throws StorageException {
             byte[] value = value();
             target.room(value.length).put(value);
         }
 
-        /** Whether this source says that the row is gone. Does not read the value, which the caller may not want. */
+        /** Returns whether the current row is a deletion marker. Does not read the value. */
         default boolean isDeleted() {
             return false;
         }
     }
 
-    /** The engine's rows within a range. */
+    /** The backend's rows within a range. */
     private record EngineSource(RowCursor cursor) implements Source {
 
         @Override

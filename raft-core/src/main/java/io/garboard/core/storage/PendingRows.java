@@ -15,21 +15,21 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rows that the engine does not have yet: batches, oldest first, of which the last one is live and the others are
- * frozen; and how far both sides are.
+ * The rows that the backend has not committed yet, with the applied and committed positions. Rows are held in batches,
+ * oldest first. The last batch is <i>live</i> and accepts writes; the others are <i>frozen</i> and await commit.
  *
- * <p>The live batch is written by the apply loop, which also freezes it; the commit loop removes the oldest; any thread may
- * read. Invariants: a batch is removed only when the engine has it, so a reader that takes {@link #batches} first and a
- * view of the engine then misses no row; batches are removed in the order they were frozen, and none after a failure.
+ * <p>The apply loop writes and freezes the live batch, the commit loop removes the oldest, and any thread may read. A
+ * batch is removed only after its commit, so a reader that gets {@link #batches} before it opens a backend view misses
+ * no row. Batches are removed in order, and none after a failure.
  */
 final class PendingRows {
 
-    /** In place of a value: the row is gone. Compared by identity. */
+    /** The value that marks a deleted row. Compared by identity. */
     static final byte[] DELETED = new byte[0];
 
     private final BufferLimits limits;
     private final Object lock = new Object();
-    /** Replaced as a whole, under {@link #lock}. */
+    /** Copy-on-write; replaced under {@link #lock}. */
     private volatile Batch[] batches;
 
     private Batch live;
@@ -37,7 +37,7 @@ final class PendingRows {
     private volatile AppliedPosition committed;
     private @Nullable StorageException failure;
 
-    /** @param committed where the engine is */
+    /** @param committed the last entry that the backend has committed */
     PendingRows(BufferLimits limits, AppliedPosition committed, long engineBytes) {
         this.limits = limits;
         this.committed = committed;
@@ -58,7 +58,7 @@ final class PendingRows {
         live.applied = position;
     }
 
-    /** Whether anything has been written that the engine does not have yet. */
+    /** Returns whether there are writes that the backend has not committed. */
     boolean isDirty() {
         return live.rows > 0 || applied.index() > committed.index();
     }
@@ -67,7 +67,7 @@ final class PendingRows {
         return live.rows >= limits.rowsMax() || live.sizeBytes >= limits.sizeBytesMax();
     }
 
-    /** Whether the live batch has fewer than two deletions for each of its other rows. */
+    /** Returns whether the current batch has fewer than two deletions per put. */
     boolean hasFewDeletions() {
         return live.deletions < 2 * (live.rows - live.deletions);
     }
@@ -76,15 +76,12 @@ final class PendingRows {
         return live.hasMetadata;
     }
 
-    /** Whether the engine has every frozen batch. */
+    /** Returns whether no batch is waiting for the backend to commit it. */
     boolean isOnlyLive() {
         return batches.length == 1;
     }
 
-    /**
-     * Whether the live batch may be written to, since not too many wait for the engine. After a failure the next freeze
-     * tells.
-     */
+    /** Returns false if too many batches await commit. True after a failure, which {@link #freeze} then throws. */
     boolean hasRoom() {
         synchronized (lock) {
             return batches.length - 1 <= limits.frozenMax() || failure != null;
@@ -92,9 +89,8 @@ final class PendingRows {
     }
 
     /**
-     * Freezes the live batch and begins another.
+     * Closes the current batch to writes, starts a new one, and returns the closed batch for commit.
      *
-     * @return the one to be committed
      * @throws StorageException the failure that stopped the commits
      */
     Batch freeze() throws StorageException {
@@ -111,7 +107,7 @@ final class PendingRows {
         return frozen;
     }
 
-    /** Another engine is in use, which is at this position: everything that was pending is dropped. */
+    /** Drops all pending rows, and continues from the position of a replacement backend. */
     void restart(AppliedPosition position, long engineBytes) {
         synchronized (lock) {
             live = new Batch(position);
@@ -124,7 +120,7 @@ final class PendingRows {
 
     // ---- commit loop ----
 
-    /** The engine has the oldest batch, which is this one. */
+    /** Removes {@code frozen}, which must be the oldest batch, after the backend has committed it. */
     void removeCommitted(Batch frozen, long engineBytes) {
         synchronized (lock) {
             committed = frozen.applied;
@@ -133,7 +129,7 @@ final class PendingRows {
         }
     }
 
-    /** The engine has failed: {@link #freeze} fails from now on. */
+    /** Records a final backend failure, which {@link #freeze} throws from now on. */
     void fail(StorageException failed) {
         synchronized (lock) {
             failure = failed;
@@ -142,7 +138,7 @@ final class PendingRows {
 
     // ---- any thread ----
 
-    /** Oldest first, the live one last. Not to be changed. */
+    /** Returns the batches, oldest first, with the writable one last. Do not modify the array. */
     Batch[] batches() {
         return batches;
     }
@@ -151,12 +147,12 @@ final class PendingRows {
         return applied;
     }
 
-    /** The last entry whose rows the engine has. */
+    /** Returns the last entry whose rows the backend has committed. */
     AppliedPosition committed() {
         return committed;
     }
 
-    /** The bytes of their keys and values. */
+    /** Returns the size of all pending keys and values. */
     long sizeBytes() {
         long bytes = 0;
         for (Batch batch : batches) {
@@ -165,7 +161,7 @@ final class PendingRows {
         return bytes;
     }
 
-    /** The engine's rows and the pending ones, none of them counted twice. */
+    /** Returns the size of the backend's rows plus the pending rows, without counting any batch twice. */
     long usedBytes() {
         Batch[] all = batches;
         long bytes = all[0].engineBytes;
@@ -183,11 +179,11 @@ final class PendingRows {
     }
 
     /**
-     * Rows that go down to the engine in one transaction.
+     * Rows that are committed to the backend in one transaction.
      *
-     * <p>Written by the apply loop until it is frozen; read by any thread at any time. Ascending keys of an
-     * {@link KeyOrder#ASCENDING} table go to its {@link RowLog}; everything else, deletions included, to an ordered map,
-     * which is newer than the log where both hold a key.
+     * <p>Written by the apply loop until it is frozen, and readable by any thread. Ascending keys of an
+     * {@link KeyOrder#ASCENDING} table go to its {@link RowLog}. All other writes, including deletions, go to a sorted
+     * map, which takes precedence if both hold a key.
      */
     static final class Batch {
 
@@ -199,7 +195,7 @@ final class PendingRows {
         private boolean hasMetadata;
         /** Written by the apply loop alone, read by any thread. */
         private volatile long sizeBytes;
-        /** The size of the engine's rows; set when this becomes the oldest batch. */
+        /** The size of the backend's rows; set when this becomes the oldest batch. */
         private volatile long engineBytes;
 
         Batch(AppliedPosition applied) {
@@ -212,11 +208,11 @@ final class PendingRows {
 
         void put(Table table, byte[] key, byte[] value) {
             RowLog log = logs[table.id()];
-            // The map is newer than the log, so a key that the map holds must not go to the log.
+            // The map takes precedence over the RowLog, so a key that is in the map must be written there again.
             if (log != null && log.isNext(key) && !maps.get(table.id()).containsKey(key)) {
                 log.append(key, value);
             } else {
-                // An empty array that is not the mark: a fresh one, since the caller's could be shared.
+                // Copy an empty value, so that it can never be the DELETED marker, which is compared by identity.
                 maps.get(table.id()).put(key, value.length == 0 ? new byte[0] : value);
             }
             grow(table, key.length + (long) value.length);
@@ -235,7 +231,7 @@ final class PendingRows {
             sizeBytes = grown;
         }
 
-        /** The row's value, {@link #DELETED}, or null if this batch says nothing of the key. */
+        /** Returns the row's value, {@link #DELETED}, or null if this batch has no write to the key. */
         byte @Nullable [] get(Table table, byte[] key) {
             ConcurrentNavigableMap<byte[], byte[]> map = maps.get(table.id());
             byte[] value = map.isEmpty() ? null : map.get(key);
@@ -259,7 +255,7 @@ final class PendingRows {
             }
         }
 
-        /** Every row, in an order in which the newest of two writes to a key comes last, and the applied position. */
+        /** Returns all writes and the applied position as one batch. Of two writes to a key, the newer comes last. */
         WriteBatch toWriteBatch() {
             WriteBatch batch = new WriteBatch();
             for (Table table : Tables.ALL) {
@@ -281,10 +277,10 @@ final class PendingRows {
     }
 
     /**
-     * Rows whose keys arrive in ascending order: an array that only grows.
+     * An append-only array of rows with ascending keys.
      *
-     * <p>One thread appends, any thread reads. A reader sees every row that was appended before whatever told it to look
-     * (in the key space: the publication of the revision), and maybe later ones.
+     * <p>One thread appends, and any thread may read. A reader sees every append that happens-before its read, as
+     * through the publication of a revision, and possibly later ones.
      */
     static final class RowLog {
 
@@ -302,17 +298,17 @@ final class PendingRows {
             }
         }
 
-        /** Key and value in turns. */
+        /** Alternating keys and values. */
         private byte[][] cells = new byte[2 * INITIAL_ROWS][];
 
         private int size;
 
-        /** Whether {@code key} is greater than every key so far. Writer only. */
+        /** Returns whether {@code key} is greater than every key so far. Call only on the writing thread. */
         boolean isNext(byte[] key) {
             return size == 0 || Arrays.compareUnsigned(key, cells[2 * size - 2]) > 0;
         }
 
-        /** Appends; {@link #isNext} holds for the key. */
+        /** Appends a row, whose key must satisfy {@link #isNext}. */
         void append(byte[] key, byte[] value) {
             if (2 * size == cells.length) {
                 CELLS.setRelease(this, Arrays.copyOf(cells, 2 * cells.length));
@@ -340,7 +336,7 @@ final class PendingRows {
             return index < size && Arrays.equals(key(index), key) ? value(index) : null;
         }
 
-        /** The first of the leading {@code size} rows whose key is not below {@code key}. */
+        /** Returns the index of the first key that is at least {@code key}, among the first {@code size} rows. */
         int lowerBound(byte[] key, int size) {
             byte[][] cells = cells();
             int low = 0;
@@ -359,7 +355,7 @@ final class PendingRows {
             return low;
         }
 
-        /** Read after {@link #size()}: at least as new as the size, so every row that the size counts is in it. */
+        /** Returns the array. Call after {@link #size()}, so that the array holds every row that the size counts. */
         private byte[][] cells() {
             return (byte[][]) CELLS.getAcquire(this);
         }

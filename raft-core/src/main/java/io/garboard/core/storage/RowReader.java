@@ -10,15 +10,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads rows, pending ones and the engine's. Used by one thread, for a moment: never keep one across a network write.
+ * Reads pending and committed rows. Confined to one thread, and short-lived: never hold one across a network write.
  *
- * <p>Sees at least every row that was written before it was opened, and maybe later ones. That is right for readers who
- * know which rows they want: a row of the key table is written once, and if it is ever replaced, then by one that means
- * the same. The order behind it: the pending batches are captured first and the engine's view is opened after that, so a
- * batch that is missing from the capture had been committed by then, and the view has it. A row that is in both means the
- * same.
+ * <p>A reader sees every row written before it was opened, and possibly later ones. That is safe for callers that know
+ * which rows they want, because a row of the key table is only ever replaced by an equivalent one. The pending batches
+ * are captured before the backend view is opened, so any batch that is not captured is already in the view.
  *
- * <p>The engine's view is opened by the first read that needs it: what is pending costs no view.
+ * <p>The backend view is opened lazily, so looking up a pending row needs none.
  */
 public final class RowReader implements AutoCloseable {
 
@@ -34,7 +32,7 @@ public final class RowReader implements AutoCloseable {
         this.pending = pending;
     }
 
-    /** The value of {@code key}, not to be changed, or null if there is no such row. */
+    /** Returns the value of {@code key}, which the caller must not modify, or null if there is no such row. */
     public byte @Nullable [] get(Table table, byte[] key) throws StorageException {
         byte[] value = pendingValue(table, key);
         if (value != null) {
@@ -62,15 +60,15 @@ public final class RowReader implements AutoCloseable {
     }
 
     /**
-     * Copies the values of {@code keys}, in this order, to where {@code target} says.
+     * Copies the values of {@code keys} to {@code target}, in order, and stops at the first key that has no row.
      *
-     * @return how many were copied; if fewer than there are keys, the next one has no row
+     * @return the number of values copied
      */
     public int get(Table table, List<byte[]> keys, ValueTarget target) throws StorageException {
         if (pending.length == 0) {
             return view().get(table, keys, target);
         }
-        // Those that are the engine's are asked for together, as far as no pending one lies between them.
+        // Read each run of keys between two pending rows from the backend in one call.
         int copied = 0;
         for (int i = 0; i < keys.size(); i++) {
             byte[] value = pendingValue(table, keys.get(i));
@@ -90,8 +88,8 @@ public final class RowReader implements AutoCloseable {
     }
 
     /**
-     * Walks the rows from {@code from} on (empty: from the first) and below {@code to} (null: to the last). Close the
-     * cursor before the reader.
+     * Scans from {@code from}, inclusive, to {@code to}, exclusive. An empty {@code from} or a null {@code to} is
+     * unbounded. Close the cursor before the reader.
      */
     public RowCursor scan(Table table, byte[] from, byte @Nullable [] to) throws StorageException {
         List<MergedCursor.Source> sources = new ArrayList<>();

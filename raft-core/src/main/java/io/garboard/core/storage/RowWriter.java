@@ -3,10 +3,10 @@ package io.garboard.core.storage;
 import io.garboard.spi.storage.Table;
 
 /**
- * Where the apply loop puts rows. Every row written while one command is applied reaches the engine in the same atomic
- * batch as the command's applied index; which batch that is, is not the writer's concern.
+ * Accepts the apply loop's row writes. All rows of one command reach the backend in the same atomic batch as the
+ * command's applied index. Callers do not control the batch boundaries.
  *
- * <p>Confined to the apply loop. Arrays are kept, not copied: they must not be changed afterwards.
+ * <p>Confined to the apply loop. Arrays are not copied, and must not be modified afterwards.
  */
 public interface RowWriter {
 

@@ -2,22 +2,21 @@ package io.garboard.core.storage;
 
 import io.garboard.spi.storage.StorageException;
 
-/** Decides what happens when the engine does not take a batch. Called on the storage thread. */
+/** Decides whether to retry when a backend commit fails. Called on the storage thread. */
 @FunctionalInterface
 public interface StorageFaultListener {
 
-    /** What to do next. */
     enum Decision {
-        /** Try the same batch again after a pause: nothing of it was applied. Never after CORRUPT. */
+        /** Retry the batch after a pause; none of it was applied. Not allowed after a CORRUPT failure. */
         RETRY,
         /** Give up: no further batch is tried, and the apply loop is told at its next {@link BufferedStorage} call. */
         STOP
     }
 
     /**
-     * Tells of a failed commit, or of a failed force, and asks what next; after a force the answer counts for nothing.
+     * Reports a failed commit or fsync, and returns whether to retry. The result is ignored for an fsync.
      *
-     * @param attempts how often this batch has failed in a row, from 1 up
+     * @param attempts the number of consecutive failures of this batch, starting at 1
      */
     Decision commitFailed(StorageException failure, int attempts);
 }

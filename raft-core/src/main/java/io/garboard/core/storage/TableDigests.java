@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The sum of the row hashes of each table. Immutable.
  *
- * <p>Stored as 8 bytes per table, big-endian, in the order of their ids, followed by {@link #rowBytes} and the highest key ever put into table key.
+ * <p>Stored as 8 bytes per table, big-endian, in the order of their IDs, followed by {@link #rowBytes} and the highest
+ * key ever put into {@link Tables#KEY}.
  */
 final class TableDigests {
 
@@ -30,12 +31,12 @@ final class TableDigests {
     private static final int BYTES = Tables.ALL.size();
 
     private static final int SUMS_BYTES = (BYTES + 1) * Long.BYTES;
-    /** No engine stores a row's key and bookkeeping in less. */
+    /** A lower bound on the bytes that any backend needs for a row's key and bookkeeping. */
     static final int ROW_OVERHEAD_BYTES = 8;
 
     private final long[] sums;
 
-    /** A put above it is an insert, which needs no lookup. */
+    /** The highest key ever put into the key table. A put above it is an insert, and has no old row to look up. */
     private final byte[] highestKey;
 
     private TableDigests(long[] sums, byte[] highestKey) {
@@ -43,7 +44,7 @@ final class TableDigests {
         this.highestKey = highestKey;
     }
 
-    /** Null if the engine has none, or that row is damaged. */
+    /** Reads the stored digests. Returns null if their row is missing or corrupt. */
     static @Nullable TableDigests read(ReadView view) throws StorageException {
         byte[] row;
         try {
@@ -60,7 +61,7 @@ final class TableDigests {
         return new TableDigests(sums, Arrays.copyOfRange(row, SUMS_BYTES, row.length));
     }
 
-    /** Scans every table. A row with a bad checksum is left for its reader to report. */
+    /** Computes the digests by scanning every table. Ignores bad checksums, which a later read will report. */
     static TableDigests compute(ReadView view) throws StorageException {
         long[] sums = new long[BYTES + 1];
         byte[] highestKey = EMPTY;
@@ -92,7 +93,7 @@ final class TableDigests {
         return sums[table.id()];
     }
 
-    /** The size of the replicated rows, which is the same in every engine and never more than the engine uses. */
+    /** Returns the size of the replicated rows. It is equal in every backend, and never exceeds the space used. */
     long rowBytes() {
         return sums[BYTES];
     }
@@ -118,7 +119,7 @@ final class TableDigests {
         return !table.equals(Tables.META) || !(LocalRows.contains(table, key) || ChecksummedStorage.isMark(key));
     }
 
-    /** A revision's content never changes, so table key is verified without reading values. */
+    /** Hashes a row. The key table's values are omitted: a revision never changes, so its key is enough. */
     private static long hash(Table table, byte[] key, byte[] value) {
         long hash = key.length;
         for (byte next : key) {
@@ -134,7 +135,7 @@ final class TableDigests {
         return hash ^ (hash >>> 29);
     }
 
-    /** The digests once {@code batch} is committed to {@code engine}; this object if it changes no covered row. */
+    /** Returns the digests as they will be after {@code batch} commits; this object if they do not change. */
     TableDigests after(WriteBatch batch, StateMachineStorage engine) throws StorageException {
         try (Update update = new Update(this, engine)) {
             batch.forEach(update);
@@ -160,11 +161,11 @@ final class TableDigests {
         private final long[] sums;
         private byte[] highestKey;
 
-        /** The keys and values that the batch inserts into table key, ascending. */
+        /** The keys that the batch appends to the key table, ascending. {@link #insertedValues} has their values. */
         private final List<byte[]> inserted = new ArrayList<>();
 
         private final List<byte[]> insertedValues = new ArrayList<>();
-        /** The other rows that the batch has written. */
+        /** The digests of the rows that the batch has written, other than appends to the key table. */
         private final Map<Row, Digest> written = new HashMap<>();
 
         private @Nullable ReadView view;

@@ -14,8 +14,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An engine that notices missing rows, which row checksums cannot. Each commit updates the {@link TableDigests}, and a cursor
- * over a whole table fails at its end if the rows that it returned do not match. Thread-safe as the engine is.
+ * Wraps a backend to detect missing rows, which row checksums cannot. Each commit updates the {@link TableDigests}, and
+ * a full table scan fails at its end if its rows do not match the digest. As thread-safe as the wrapped backend.
  */
 public final class VerifiedStorage extends ForwardingStorage {
 
@@ -29,9 +29,9 @@ public final class VerifiedStorage extends ForwardingStorage {
     }
 
     /**
-     * Adds row checksums and table digests to an engine. A format 1 engine, which has no checksums, is returned as it is.
+     * Adds row checksums and table digests to a backend. One in data format 1 has none, and is returned as is.
      *
-     * @throws StorageException if it cannot be read; it is closed then
+     * @throws StorageException if the backend cannot be read, in which case it is closed
      */
     public static StateMachineStorage of(StateMachineStorage backend) throws StorageException {
         if (!(ChecksummedStorage.of(backend) instanceof ChecksummedStorage engine)) {
@@ -46,16 +46,16 @@ public final class VerifiedStorage extends ForwardingStorage {
         }
     }
 
-    /** Scans the keys of a table, so that its digest is compared. Gives up as soon as {@code cancelled}. */
+    /** Verifies a table's digest by scanning the table. Returns early once {@code cancelled} is true. */
     public static void verify(ReadView view, Table table, BooleanSupplier cancelled) throws StorageException {
         try (RowCursor rows = view.scan(table, new byte[0], null)) {
             while (!cancelled.getAsBoolean() && rows.next()) {
-                // The cursor compares at its end.
+                // The cursor checks the digest when it reaches the end.
             }
         }
     }
 
-    /** Compares the checksum of every row, and the digest of every table. */
+    /** Verifies the checksum of every row, and the digest of every table. */
     public static void verifyAll(ReadView view) throws StorageException {
         for (Table table : Tables.ALL) {
             try (RowCursor rows = view.scan(table, new byte[0], null)) {
@@ -66,14 +66,14 @@ public final class VerifiedStorage extends ForwardingStorage {
         }
     }
 
-    /** What counts against the quota. A format 1 engine has no digests, and reports its own use. */
+    /** Returns the bytes that count towards the quota. A backend without digests reports its own usage instead. */
     public static long rowBytes(StateMachineStorage engine) throws StorageException {
         return engine instanceof VerifiedStorage verified
                 ? verified.digests.rowBytes()
                 : engine.size().inUseBytes();
     }
 
-    /** What {@link #rowBytes(StateMachineStorage)} will be for these rows. */
+    /** Predicts {@link #rowBytes(StateMachineStorage)} from a row count and the total size of the values. */
     public static long rowBytes(long rows, long valueBytes) {
         return rows * TableDigests.ROW_OVERHEAD_BYTES + valueBytes;
     }
@@ -83,7 +83,7 @@ public final class VerifiedStorage extends ForwardingStorage {
         return engine.damagedRows();
     }
 
-    /** Deletes these rows, and accepts what remains as complete. Durable when it returns. */
+    /** Deletes the rows, recomputes the digests from the remaining ones, and fsyncs. */
     public void drop(List<DamagedRow> rows) throws StorageException {
         WriteBatch batch = new WriteBatch();
         rows.forEach(row -> batch.delete(row.table(), row.key().toByteArray()));
@@ -101,7 +101,7 @@ public final class VerifiedStorage extends ForwardingStorage {
     public void commit(WriteBatch batch) throws StorageException {
         TableDigests next = digests.after(batch, engine);
         if (next.equals(digests)) {
-            // A full engine takes only batches that delete.
+            // Do not rewrite the unchanged digests: a full backend accepts only batches of deletions.
             engine.commit(batch);
             return;
         }
@@ -159,7 +159,7 @@ public final class VerifiedStorage extends ForwardingStorage {
         }
     }
 
-    /** Also skips the row of the digests, so that no copy of the engine inherits it. */
+    /** Checks the digest at the end of a full scan. Hides the digests' own row, so that no copy inherits it. */
     private static final class VerifyingCursor implements RowCursor {
 
         private final RowCursor rows;

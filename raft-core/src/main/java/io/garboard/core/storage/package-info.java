@@ -1,4 +1,4 @@
-/** Rows on their way to the storage engine: visible to readers at once, committed in batches behind the log. */
+/** Buffers rows for the backend: they are readable immediately, and committed in batches after the WAL has them. */
 @NullMarked
 package io.garboard.core.storage;
 

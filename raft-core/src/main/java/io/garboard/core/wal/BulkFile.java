@@ -24,9 +24,9 @@ public final class BulkFile implements DiskFile {
         this.file = file;
     }
 
-    /** Writes to an empty file, which the caller has created with its permissions. The stream is not buffered. */
+    /** Opens an unbuffered stream to an empty file, which the caller has created with the right permissions. */
     public static OutputStream newOutputStream(Path path) throws IOException {
-        // A mounted bucket uploads the whole file at each fsync.
+        // Skip the periodic fsyncs on FUSE: a mounted bucket uploads the whole file at each one.
         return isOnFuse(path) ? Files.newOutputStream(path) : new BulkFile(new FileDisk().open(path)).asStream();
     }
 
@@ -42,7 +42,7 @@ public final class BulkFile implements DiskFile {
                 LockSupport.parkNanos(System.nanoTime() - start);
             }
         } catch (IOException e) {
-            // The deletion frees the rest.
+            // Safe to ignore: deleting the file frees the remaining space.
         }
     }
 

@@ -10,13 +10,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What can still be read of a log that {@link WriteAheadLog#open} refuses, from the entry on that the state machine has
- * applied last; {@link WriteAheadLog#replace} makes a log of it.
+ * Salvages the entries after the applied index from a corrupt WAL that {@link WriteAheadLog#open} refuses.
+ * {@link WriteAheadLog#replace} builds a new WAL from the result.
  *
- * <p>Frames are looked for everywhere. Where one does not follow the one before it something is lost, and what that was is
- * not guessed: it may have been votes, entries, or the end of entries that are readable. So how things stood is taken from
- * a frame behind the last such gap, which says it in full, and what the log had up to there and is not found counts as
- * {@link HardState#missing}.
+ * <p>Every offset is searched for frames. A break in the checksum chain is a gap, which may have held votes, entries,
+ * or a truncation of readable entries, so nothing is assumed about it. The hard state and the log end come from a frame
+ * after the last gap. Entries up to that end that cannot be recovered count as {@link HardState#missing}.
  *
  * <p>Confined to one thread.
  */
@@ -24,11 +23,11 @@ public final class DamagedLog {
 
     private final LogPosition applied;
 
-    /** Of the entries that were read last without a gap, those after the applied one; none unless they follow it. */
+    /** The entries after the applied one, read since the last gap. Empty unless they directly follow that entry. */
     private List<Entry> entries = new ArrayList<>();
 
     private boolean followsApplied;
-    /** The same from before the last gap. A majority may have others in their place: they are there to be compared. */
+    /** The entries salvaged from before a gap. They may have been overwritten, so Raft must match them again. */
     private List<Entry> entriesBeforeGap = List.of();
 
     private long commitIndexBeforeGap;
@@ -44,11 +43,11 @@ public final class DamagedLog {
     }
 
     /**
-     * Reads what is readable.
+     * Salvages the readable part of a WAL.
      *
-     * @param applied what the log is needed after, as it is durable elsewhere
-     * @return null if nothing behind the damage says how things stood
-     * @throws IOException if it is another member's log, or the disk fails
+     * @param applied the last entry that is durable elsewhere; only later entries are needed
+     * @return null if no frame after the corruption gives the hard state and the log end
+     * @throws IOException if the WAL belongs to another member, or the disk fails
      */
     public static @Nullable DamagedLog read(Disk disk, Path directory, WalIdentity identity, LogPosition applied)
             throws IOException {
@@ -93,7 +92,7 @@ public final class DamagedLog {
         endsWith(header.start());
     }
 
-    /** The log ends so now, whatever was behind it. */
+    /** Sets the end of the log, and drops any salvaged entries after it. */
     private void endsWith(LogPosition position) {
         end = position;
         if (position.index() <= applied.index()) {
@@ -132,14 +131,14 @@ public final class DamagedLog {
         end = null;
     }
 
-    // ---- the log that is made of it ----
+    // ---- the salvaged log ----
 
-    /** Which entry it begins after. */
+    /** Returns the entry after which the salvaged log starts. */
     LogPosition start() {
         return applied;
     }
 
-    /** Without gaps from there on. */
+    /** Returns the consecutive salvaged entries that follow {@link #start}. */
     List<Entry> entries() {
         return isWhole() ? entries : entriesBeforeGap;
     }
@@ -148,7 +147,7 @@ public final class DamagedLog {
         return followsApplied || (end != null && end.index() <= applied.index());
     }
 
-    /** What it begins with. */
+    /** Returns the hard state for the repaired WAL. */
     public HardState state() {
         HardState last = state;
         LogPosition lastEnd = end;
@@ -156,7 +155,7 @@ public final class DamagedLog {
             throw new IllegalStateException("no readable Raft hard state");
         }
         long lastIndex = applied.index() + entries().size();
-        // What was said behind a gap may be of entries that took the place of those before it.
+        // A commit index from after a gap may refer to entries that replaced the ones before the gap.
         long known = isWhole() ? last.commitIndex() : commitIndexBeforeGap;
         long commitIndex = Math.min(Math.max(known, applied.index()), lastIndex);
         LogPosition missing = isWhole() || lastEnd.isBefore(last.missing()) ? last.missing() : lastEnd;
@@ -168,7 +167,7 @@ public final class DamagedLog {
         return end != null && end.index() < applied.index();
     }
 
-    /** Whether entries are missing that only other members can have. */
+    /** Returns whether some entries could not be salvaged, and must be recovered from other members. */
     public boolean lacksEntries() {
         return !isWhole();
     }

@@ -5,19 +5,19 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
-/** What the log needs of a file system, so that tests can put a failing one in its place. */
+/** The file system operations that the WAL uses, abstracted so that tests can inject faults. */
 public interface Disk {
 
-    /** Makes the directory, and those above it, if it is not there. */
+    /** Creates the directory and its parents, unless they exist. */
     void createDirectories(Path directory) throws IOException;
 
     /** The names of the files and directories in a directory, in any order; none if there is no directory. */
     List<String> list(Path directory) throws IOException;
 
-    /** Makes an empty file, in place of any that is there. */
+    /** Creates an empty file, replacing any existing one. */
     DiskFile create(Path file) throws IOException;
 
-    /** Opens a file that exists, to read and write. */
+    /** Opens an existing file for reading and writing. */
     DiskFile open(Path file) throws IOException;
 
     default DiskFile openReadOnly(Path file) throws IOException {
@@ -25,14 +25,15 @@ public interface Disk {
     }
 
     /**
-     * Atomic, and durable once {@link #forceDirectory} returns. An open file stays open. A directory replaces only an empty one.
+     * Renames a file or directory atomically. The rename is durable once {@link #forceDirectory} returns. An open file
+     * stays open. A directory can replace only an empty directory.
      */
     void rename(Path from, Path to) throws IOException;
 
-    /** It is no error if there is none. */
+    /** Deletes the file if it exists. */
     void delete(Path file) throws IOException;
 
-    /** Deletes a directory with all that is in it, if it exists. A crash may leave a part of it. */
+    /** Deletes a directory recursively, if it exists. A crash may leave part of it behind. */
     default void deleteTree(Path directory) throws IOException {
         for (String name : list(directory)) {
             deleteTree(directory.resolve(name));

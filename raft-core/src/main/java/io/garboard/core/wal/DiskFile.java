@@ -9,12 +9,12 @@ public interface DiskFile extends Closeable {
 
     long size() throws IOException;
 
-    /** Fills the buffer from {@code position} on, as far as the file goes; returns how many bytes that were. */
+    /** Fills the buffer from {@code position}, up to the end of the file. Returns the number of bytes read. */
     int read(ByteBuffer target, long position) throws IOException;
 
     /** Writes the whole buffer; the file grows if it must. Durable once {@link #force} returns. */
     void write(ByteBuffer source, long position) throws IOException;
 
-    /** Forces what has been written. If it throws, nothing may be assumed about what is on disk. */
+    /** Fsyncs the file. If this throws, the content on disk is unknown. */
     void force() throws IOException;
 }

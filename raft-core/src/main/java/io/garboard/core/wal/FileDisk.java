@@ -22,9 +22,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The real file system. What is created there is for its owner alone.
+ * The real file system. New files and directories are accessible only to their owner.
  *
- * <p>Threads that use it must not be interrupted: that would close the file under them.
+ * <p>Do not interrupt a thread that uses it, since an interrupt closes the file's channel.
  */
 public final class FileDisk implements Disk {
 
@@ -69,7 +69,7 @@ public final class FileDisk implements Disk {
         return new ChannelFile(FileChannel.open(file, StandardOpenOption.READ));
     }
 
-    /** Follows no symbolic link. */
+    /** Does not follow symbolic links. */
     @Override
     public void deleteTree(Path directory) throws IOException {
         if (Files.isDirectory(directory, LinkOption.NOFOLLOW_LINKS)) {
@@ -122,7 +122,7 @@ public final class FileDisk implements Disk {
 
     private static final class ChannelFile implements DiskFile {
 
-        /** The JDK keeps a native buffer as large as the largest read for every thread. */
+        /** Caps each read, because the JDK caches a native buffer per thread that is as large as its largest read. */
         private static final int READ_BYTES_MAX = 1 << 20;
 
         private final FileChannel channel;

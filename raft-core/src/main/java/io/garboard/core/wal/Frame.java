@@ -11,16 +11,15 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one append writes: any number of records under one checksum, so that after a crash all of them are there or
- * none. Frames lie one after the other from the segment's header on, each at a multiple of 8 bytes; zeros follow the
- * last. Big-endian:
+ * The records of one WAL append under one checksum, so that a crash leaves all of them or none. Frames follow the
+ * segment header, each aligned to 8 bytes, and zeros follow the last. Offsets, sizes and big-endian fields:
  *
  * <pre>
  *  0  4  magic
  *  4  4  length of the records in bytes, n
- *  8  4  durable: up to where this segment had been forced when the frame was written
- * 12  4  checksum of the frame before; of the header in the first
- * 16  4  CRC32C of the salt of the segment (4 bytes, if it has one), bytes 0 to 15 and the records
+ *  8  4  durable: the offset up to which this segment was fsynced when the frame was written
+ * 12  4  checksum of the previous frame; in the first frame, of the segment header
+ * 16  4  CRC32C of the segment's salt (4 bytes, if it has one), bytes 0 to 15 and the records
  * 20  n  records, then zeros up to a multiple of 8
  *
  * record:      1  type, then
@@ -29,13 +28,12 @@ import org.jspecify.annotations.Nullable;
  *   3 end:     8  index   8  term        where the log ends, in a frame without entries
  *   4 missing: 8  index   8  term        belongs to the state before it, see HardState.missing
  * </pre>
+ * An entry whose index is already in the log truncates the log there. {@code durable} distinguishes a torn write, which
+ * is possible anywhere after that offset, from corruption of fsynced data. A torn write may expose a client's bytes,
+ * which could pass for valid frames without the salt, which no client knows.
  *
- * An entry whose index is not above the last one's cuts the log back to before it. {@code durable} tells a write that a
- * crash tore, which may be anything after it, from damage to what had been forced, which must not be. A torn write may hold
- * what a client has sent: without the salt, which no client knows, that could look like such frames.
- *
- * @param at where in the buffer the frame begins, which is whole and has the right checksum
- * @param length of its records
+ * @param at the buffer offset of the frame, which is complete and has a valid checksum
+ * @param length the length of the frame's records
  */
 record Frame(ByteBuffer buffer, int at, int length) {
 
@@ -55,10 +53,10 @@ record Frame(ByteBuffer buffer, int at, int length) {
     private static final int POSITION_BYTES = 1 + 8 + 8;
 
     /**
-     * What was appended.
+     * The decoded content of a frame.
      *
-     * @param state as it is from there on; null only in frames of earlier builds, where it is as it was
-     * @param end where the log ends from there on; null only in such frames
+     * @param state the hard state after this frame; null, meaning unchanged, only in frames of earlier builds
+     * @param end the end of the log after this frame; null only in frames of earlier builds
      */
     record Records(
             List<Entry> entries,
@@ -81,10 +79,9 @@ record Frame(ByteBuffer buffer, int at, int length) {
     }
 
     /**
-     * Writes a frame into {@code buffer}, from position 0 to its limit.
+     * Writes a frame to the start of {@code buffer}, flips the buffer, and returns the frame's checksum.
      *
-     * @param end where the log ends if there are no entries
-     * @return its checksum
+     * @param end the end of the log, which is recorded if there are no entries
      */
     static int encode(
             ByteBuffer buffer,
@@ -132,7 +129,7 @@ record Frame(ByteBuffer buffer, int at, int length) {
         return (int) crc.getValue();
     }
 
-    /** The frame at {@code at} if there is a whole one with the right checksum. */
+    /** Returns the frame at offset {@code at}, or null unless it is complete and has a valid checksum. */
     static @Nullable Frame find(ByteBuffer buffer, int at, int salt) {
         if (at + HEADER_BYTES > buffer.limit() || buffer.getInt(at) != MAGIC) {
             return null;
@@ -157,15 +154,15 @@ record Frame(ByteBuffer buffer, int at, int length) {
         return buffer.getInt(at + CHECKSUM_AT);
     }
 
-    /** As {@link #sizeOf}. */
+    /** Returns the frame's size in the segment, including its header and padding. */
     long sizeBytes() {
         return align(HEADER_BYTES + (long) length);
     }
 
     /**
-     * Reads what was appended.
+     * Decodes the frame's records.
      *
-     * @throws IllegalArgumentException if it makes no sense, which a correct checksum rules out
+     * @throws IllegalArgumentException if a record is malformed, which a valid checksum rules out
      */
     Records records() {
         ByteBuffer view = buffer.duplicate();

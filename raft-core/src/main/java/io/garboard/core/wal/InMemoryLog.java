@@ -8,11 +8,10 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log as it is in memory, the same whether it is written or read back: the last hard state; where each entry is on
- * disk, with its term and type, for about 20 bytes of memory each; and the tail of the entries themselves, see {@link
- * Tail}.
+ * The WAL's in-memory state, built alike by appends and by recovery. Holds the latest hard state; each entry's term,
+ * type and location on disk, in about 20 bytes; and a cache of the most recent entries ({@link Tail}).
  *
- * <p>Confined to the log's thread.
+ * <p>Confined to the WAL's thread.
  */
 final class InMemoryLog {
 
@@ -21,10 +20,10 @@ final class InMemoryLog {
     private final Tail tail;
     private HardState state = HardState.INITIAL;
 
-    /** The entry before the first one. */
+    /** The position just before the log's first entry. */
     private LogPosition base = LogPosition.START;
 
-    /** Index {@code base.index + 1 + i} is at {@code head + i}. */
+    /** The array slot of the first entry: entry {@code base.index + 1 + i} is in slot {@code head + i}. */
     private int head;
 
     private int count;
@@ -67,12 +66,12 @@ final class InMemoryLog {
         return types[slot(index)];
     }
 
-    /** The segment that holds the entry. */
+    /** Returns the sequence number of the segment that holds the entry. */
     long sequence(long index) {
         return sequences[slot(index)];
     }
 
-    /** Where in its segment the frame begins that holds the entry. */
+    /** Returns the offset of the entry's frame within its segment. */
     int framePosition(long index) {
         return framePositions[slot(index)];
     }
@@ -85,7 +84,7 @@ final class InMemoryLog {
         return head + (int) (index - firstIndex());
     }
 
-    /** The entry itself, if it is in memory. */
+    /** Returns the entry if it is cached, and otherwise null. */
     @Nullable
     Entry cached(long index) {
         return tail.get(index);
@@ -93,7 +92,7 @@ final class InMemoryLog {
 
     // ---- changes ----
 
-    /** Forgets all entries and begins anew after {@code start}. */
+    /** Drops all entries, and restarts the log after {@code start}. */
     void begin(LogPosition start) {
         base = start;
         head = 0;
@@ -101,7 +100,7 @@ final class InMemoryLog {
         tail.clear();
     }
 
-    /** Whether an entry with this index can come next: in its place, or in place of one that is there. */
+    /** Returns whether an entry with this index would directly follow the last entry, or replace an existing one. */
     boolean canTake(long index) {
         return index >= firstIndex() && index <= lastIndex() + 1;
     }
@@ -142,7 +141,7 @@ final class InMemoryLog {
         tail.dropUpTo(index);
     }
 
-    /** Drops the entries up to this one from memory only. */
+    /** Evicts the entries up to {@code index} from the cache. They remain in the log. */
     void forget(long index) {
         tail.dropUpTo(index);
     }
@@ -155,10 +154,10 @@ final class InMemoryLog {
         head = 0;
     }
 
-    /** The last entries, as many of them as fit into a number of bytes; the very last always does. */
+    /** A cache of the most recent entries, bounded in bytes. The newest entry is cached whatever its size. */
     private static final class Tail {
 
-        /** What an entry costs beside its data. */
+        /** The estimated heap size of an entry, excluding its data. */
         private static final long OVERHEAD_BYTES = 64;
 
         private final long bytesMax;

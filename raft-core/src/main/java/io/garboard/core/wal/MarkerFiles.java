@@ -5,8 +5,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Facts recorded as the names of empty files in one directory. A name appears atomically, needs no free block, and has no
- * content that could be corrupted. Any thread.
+ * Flags recorded as the names of empty files in one directory. A name appears atomically, needs no free block, and has
+ * no content that could be corrupted. Thread-safe.
  */
 public record MarkerFiles(Disk disk, Path directory) {
 
@@ -14,7 +14,7 @@ public record MarkerFiles(Disk disk, Path directory) {
         return disk.list(directory).contains(name);
     }
 
-    /** The names that begin with {@code prefix}, without it, sorted. */
+    /** Returns the names that start with {@code prefix}, sorted and with the prefix removed. */
     public List<String> suffixes(String prefix) throws IOException {
         return disk.list(directory).stream()
                 .filter(name -> name.startsWith(prefix))
@@ -23,14 +23,14 @@ public record MarkerFiles(Disk disk, Path directory) {
                 .toList();
     }
 
-    /** Durable when it returns. */
+    /** Creates the marker file, and fsyncs the directory. */
     public void add(String name) throws IOException {
         disk.createDirectories(directory);
         disk.create(directory.resolve(name)).close();
         disk.forceDirectory(directory);
     }
 
-    /** Durable when it returns. */
+    /** Deletes the marker file if it exists, and fsyncs the directory. */
     public void remove(String name) throws IOException {
         if (contains(name)) {
             disk.delete(directory.resolve(name));

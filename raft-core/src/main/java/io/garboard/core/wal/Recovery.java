@@ -11,10 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads a log back at open.
- *
- * <p>What a crash can leave at the end, a write that never was forced and is not whole, is cut off; whatever else is not as
- * it was written is an error.
+ * Replays the WAL's segments when it is opened. A torn write at the end, which a crash left incomplete before its
+ * fsync, is truncated. Any other corruption is an error.
  */
 final class Recovery {
 
@@ -71,7 +69,7 @@ final class Recovery {
         }
     }
 
-    /** Which segment the log begins with: what is before one that begins anew is only not deleted yet. */
+    /** Returns the list index of the segment at which the WAL was last reset, or 0. Earlier segments are obsolete. */
     private int beginning(List<String> names) throws IOException {
         ByteBuffer header = ByteBuffer.allocate(Segment.Header.BYTES);
         for (int i = names.size() - 1; i > 0; i--) {
@@ -129,7 +127,7 @@ final class Recovery {
 
     private void beginSegment(Segment segment) throws WalCorruptException {
         LogPosition start = segment.header().start();
-        // A segment may cut back below others whose deletion a crash undid in part: it stands for all before it then.
+        // A segment may start before all remaining ones, if a crash partly undid their deletion. It supersedes them.
         if (segments.size() == 1 || start.index() + 1 < image.firstIndex()) {
             image.begin(start);
             return;
@@ -174,10 +172,7 @@ final class Recovery {
         segment.zeroRest();
     }
 
-    /**
-     * Whether a frame further on was written when what follows {@code end} had been forced already: then it is no torn
-     * tail.
-     */
+    /** Returns whether a later frame proves that the data at {@code end} was fsynced, and so is not a torn write. */
     private static boolean isDamaged(SegmentReader buffer, int end, int salt) throws IOException {
         for (int at = end; buffer.hasRoomForFrame(at); at += Frame.ALIGNMENT) {
             Frame frame = buffer.frame(at, salt);

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/** One file of the log: a header, frames, and room. Confined to the log's thread. */
+/** One file of the WAL: a header, frames, and zero-filled free space. Confined to the WAL's thread. */
 final class Segment implements Closeable {
 
     static final int BLOCK_BYTES = 4096;
@@ -27,7 +27,7 @@ final class Segment implements Closeable {
     private long durable;
     private int checksum;
 
-    /** A segment with no frame yet. */
+    /** Creates a segment that is positioned directly after its header. */
     Segment(Path path, DiskFile file, Header header) throws IOException {
         this.path = path;
         this.file = file;
@@ -39,24 +39,23 @@ final class Segment implements Closeable {
     }
 
     /**
-     * The first 64 bytes, big-endian:
+     * The first 64 bytes of a segment. Offsets, sizes and big-endian fields:
      *
      * <pre>
      *  0  8  magic and format version, "GARBWAL" 2
      *  8  8  sequence number of the segment, without gaps
      * 16  8  cluster id
      * 24  8  member id
-     * 32  8  index of the entry before the first one here
-     * 40  8  its term
-     * 48  4  checksum of the last frame of the segment before; 0 in the first
-     * 52  4  flags: 1 if the log begins anew here, whatever is in earlier segments
+     * 32  8  index of the entry before the segment's first
+     * 40  8  term of that entry
+     * 48  4  checksum of the previous segment's last frame; 0 in the first segment
+     * 52  4  flags: 1 if the log is reset here, so that earlier segments are ignored
      * 56  4  salt of the frames' checksums, never 0
      * 60  4  CRC32C of bytes 0 to 59
      * </pre>
+     * Version 1 has the CRC32C of bytes 0 to 55 at offset 56, then zeros. It has no salt, so {@code salt} is 0.
      *
-     * Version 1 had the CRC32C of bytes 0 to 55 at 56, then zeros, and no salt, which is 0 here.
-     *
-     * <p>A segment whose predecessor entry is below the end of the segment before it cuts the log back to that entry.
+     * <p>If {@code start} is before the end of the previous segment, the log is truncated after {@code start}.
      */
     record Header(
             long sequence,
@@ -94,7 +93,7 @@ final class Segment implements Closeable {
             return buffer.clear();
         }
 
-        /** @param buffer at least {@link #BYTES} from position 0 on, if the file has them */
+        /** Decodes the header at offset 0 of the buffer. Fewer than {@link #BYTES} bytes count as corruption. */
         static Header decode(Path file, ByteBuffer buffer) throws WalCorruptException {
             long magic = buffer.limit() < BYTES ? 0 : buffer.getLong(0);
             if (magic != MAGIC && magic != MAGIC_OF_VERSION_1) {
@@ -123,7 +122,7 @@ final class Segment implements Closeable {
             return (int) crc.getValue();
         }
 
-        /** What the frames of this segment are chained to. */
+        /** Returns the header's checksum, which starts the checksum chain of the segment's frames. */
         int checksum() {
             return encode().getInt(checksumAt(salt != 0));
         }
@@ -158,17 +157,17 @@ final class Segment implements Closeable {
         return capacity;
     }
 
-    /** Where the next frame goes. */
+    /** Returns the offset at which the next frame will be written. */
     long end() {
         return end;
     }
 
-    /** Up to where it has been forced. */
+    /** Returns the offset up to which the segment is fsynced. */
     long durable() {
         return durable;
     }
 
-    /** What the next frame is chained to. */
+    /** Returns the checksum of the last frame, or else of the header, which the next frame must repeat. */
     int checksum() {
         return checksum;
     }
@@ -179,11 +178,10 @@ final class Segment implements Closeable {
     }
 
     /**
-     * Puts a frame together and writes it at the end, with one write, not forced.
+     * Encodes a frame and appends it with one write, without an fsync. Returns the frame's size.
      *
-     * @param logEnd where the log ends if there are no entries
-     * @param staging has room for it and a block more
-     * @return how many bytes it takes
+     * @param logEnd the end of the log, which is recorded if there are no entries
+     * @param staging a scratch buffer with room for the frame plus one block
      */
     int append(List<Entry> entries, HardState state, LogPosition logEnd, ByteBuffer staging) throws IOException {
         int frameChecksum = Frame.encode(staging, entries, state, logEnd, (int) durable, checksum, header.salt());
@@ -195,8 +193,8 @@ final class Segment implements Closeable {
     }
 
     /**
-     * Extends a frame that enters a new block with the zeros that follow it on disk. The kernel would otherwise read that block
-     * first, if it has left the page cache.
+     * Pads a frame that enters a new disk block with zeros up to the block's end. Otherwise the kernel would have to
+     * read that block first, if it has left the page cache.
      */
     private void pad(ByteBuffer frame) {
         int bytes = frame.limit();
@@ -212,20 +210,20 @@ final class Segment implements Closeable {
         checksum = frameChecksum;
     }
 
-    /** The next frame of the chain in what was read of the file; null if what follows is none. */
+    /** Returns the next frame, or null if no valid frame continues the checksum chain. */
     @Nullable
     Frame next(SegmentReader content) throws IOException {
         Frame frame = content.frame(end, header.salt());
         return frame == null || frame.previousChecksum() != checksum ? null : frame;
     }
 
-    /** The frame was found at the end. */
+    /** Advances the end of the segment past a frame that recovery has read. */
     void found(Frame frame) {
         advance(frame.sizeBytes(), frame.checksum());
         durable = Math.max(durable, frame.durable());
     }
 
-    /** Takes over the frames of a segment with the same header, as they can be read. Nothing is forced. */
+    /** Copies the frames of a segment with the same header, without verifying them. Does not fsync. */
     void copyFrames(Segment other) throws IOException {
         while (end < other.end) {
             ByteBuffer content = other.read(end, (int) Math.min(other.end - end, COPIED_BYTES));
@@ -241,7 +239,7 @@ final class Segment implements Closeable {
         durable = end;
     }
 
-    /** The fsync alone, for any thread. Nothing may be written until {@link #synced}. */
+    /** Fsyncs without changing this object, so any thread may call it. Do not write until {@link #synced}. */
     void sync() throws IOException {
         file.force();
     }
@@ -263,13 +261,13 @@ final class Segment implements Closeable {
         return frame.records().entries();
     }
 
-    /** Up to {@code length} bytes, fewer if the file ends before. */
+    /** Reads {@code length} bytes, or fewer at the end of the file. */
     private ByteBuffer read(long from, int length) throws IOException {
         ByteBuffer target = ByteBuffer.allocate(length);
         return target.limit(file.read(target, from)).position(0);
     }
 
-    /** Overwrites everything from the end on with zeros, and forces them. */
+    /** Overwrites everything after the last frame with zeros, and fsyncs. */
     void zeroRest() throws IOException {
         ZeroFiller.write(file, end, file.size());
         force();

@@ -10,10 +10,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has the next segment's file ready, filled with zeros, before it is needed, so that no append waits for that; and deletes
- * old ones on the side. If none is ready when one is needed, a small file is made on the spot.
+ * Preallocates the next zero-filled segment file, so that no append waits for that, and deletes old segments in the
+ * background. If no file is ready when one is needed, a small one is created synchronously.
  *
- * <p>{@link #allocate}, {@link #delete} and {@link #close} are for the log's thread; the rest runs on the executor.
+ * <p>Call {@link #allocate}, {@link #delete} and {@link #close} on the WAL's thread. Other work runs on the executor.
  */
 final class SegmentAllocator {
 
@@ -21,10 +21,10 @@ final class SegmentAllocator {
 
     static final String SUFFIX = ".tmp";
 
-    /** Between slices, so that the force of an append never queues behind more than one of them. */
+    /** The pause between chunks of zeros, so that a WAL fsync never queues behind more than one chunk. */
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
-    /** A file full of zeros, forced, without a place in the log yet. */
+    /** A zero-filled, fsynced file that is not yet part of the WAL. */
     record Blank(Path path, DiskFile file) {}
 
     private final Disk disk;
@@ -35,7 +35,7 @@ final class SegmentAllocator {
     private int lastNumber;
     private @Nullable Blank ready;
     private boolean preparing;
-    /** On the executor, running or not. */
+    /** The number of tasks that are queued or running on the executor. */
     private int tasks;
 
     private volatile boolean closed;
@@ -47,7 +47,7 @@ final class SegmentAllocator {
         this.background = background;
     }
 
-    /** The prepared file, if there is one; else a small one, made now. Begins to prepare the next. */
+    /** Returns the preallocated file, or creates a small one if none is ready. Starts to preallocate the next. */
     Blank allocate() throws IOException {
         Blank blank = takeReady();
         if (blank == null) {
@@ -57,7 +57,7 @@ final class SegmentAllocator {
         return blank;
     }
 
-    /** Whether the next file is on its way. */
+    /** Returns whether the next file is being preallocated. */
     synchronized boolean isPreparing() {
         return preparing;
     }
@@ -86,7 +86,7 @@ final class SegmentAllocator {
         return directory.resolve("blank-" + ++lastNumber + SUFFIX);
     }
 
-    /** Begins to prepare a file, unless one is ready or on its way. */
+    /** Starts to preallocate a file, unless one is ready or in progress. */
     synchronized void prepareNext() {
         if (!preparing && ready == null && !closed) {
             preparing = true;
@@ -135,7 +135,7 @@ final class SegmentAllocator {
         }
     }
 
-    /** Deletes on the side: a large file may take a while. */
+    /** Deletes the file in the background, since deleting a large file can be slow. */
     void delete(Path file) {
         run(() -> {
             try {
@@ -162,7 +162,7 @@ final class SegmentAllocator {
         notifyAll();
     }
 
-    /** Stops preparing; what was prepared is deleted. When it returns, nothing touches the directory any more. */
+    /** Stops preallocating, and deletes the unused file. No task touches the directory after this returns. */
     void close() {
         closed = true;
         awaitTasks();

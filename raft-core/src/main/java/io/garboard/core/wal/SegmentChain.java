@@ -11,11 +11,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The log's segments, oldest first; the last one is written to.
+ * The WAL's segments, oldest first. Appends go to the last one.
  *
- * <p>Confined to the log's thread. Invariants: a file gets a segment's name only when its header is on disk, so a segment
- * that is seen is a segment; their sequence numbers ascend; only the last one may hold anything that has not been forced.
- * After a method that threw, nothing is known about the disk.
+ * <p>Confined to the WAL's thread. Invariants: a file gets a segment's name only after its header is fsynced, so every
+ * such file has a valid header; sequence numbers ascend; only the last segment may have data that is not fsynced. After
+ * an exception, the state on disk is unknown.
  */
 final class SegmentChain implements Closeable {
 
@@ -23,7 +23,7 @@ final class SegmentChain implements Closeable {
 
     private static final String FORCE_FAILED = WriteAheadLog.FSYNC_FAILED_NAME;
 
-    /** A segment with its header, which has no name yet: a crash leaves nothing of it. */
+    /** A segment that still has a temporary file name, so that it is discarded after a crash. */
     record Unpublished(Path temporaryPath, DiskFile file, Segment segment) {}
 
     private final Disk disk;
@@ -41,7 +41,7 @@ final class SegmentChain implements Closeable {
         this.allocator = new SegmentAllocator(disk, directory, options, environment.background());
     }
 
-    /** Takes over what was found on disk, and deletes what lies before it. */
+    /** Adopts the segments that recovery has read, makes them durable, and deletes any earlier ones. */
     void recovered(List<Segment> found) throws IOException {
         segments.addAll(found);
         for (String name : Recovery.segmentNames(disk, directory)) {
@@ -53,7 +53,7 @@ final class SegmentChain implements Closeable {
         allocator.prepareNext();
     }
 
-    /** What was read may be in the operating system's memory only, and the last file may have had its name for a moment. */
+    /** Fsyncs the last segment and the directory, since recovered data and names may be only in the page cache. */
     private void makeDurable() throws IOException {
         if (!options.force()) {
             return;
@@ -69,7 +69,7 @@ final class SegmentChain implements Closeable {
         }
     }
 
-    /** Into another file: a crash may damage what is being written, and a part of it is durable. */
+    /** Rewrites the last segment to a new file. Rewriting in place could corrupt its durable part in a crash. */
     private void writeLastAgain() throws IOException {
         Unpublished copy = prepare(last().header());
         copy.segment().copyFrames(last());
@@ -80,8 +80,8 @@ final class SegmentChain implements Closeable {
     }
 
     /**
-     * After a force that failed, Linux takes for written what the disk never got, for as long as the machine runs. A file
-     * that need not live longer tells the next process to write it again.
+     * Leaves a marker that tells the next process to rewrite the last segment. After a failed fsync, Linux treats the
+     * unwritten pages as clean. That ends with a reboot, so the marker need not be durable.
      */
     private void noteFailedForce() {
         try {
@@ -112,7 +112,7 @@ final class SegmentChain implements Closeable {
         throw new UncheckedIOException(new IOException("no segment " + sequence + " in " + directory));
     }
 
-    /** How many bytes they take on disk. */
+    /** Returns the total size of the segments on disk. */
     long sizeBytes() {
         long size = 0;
         for (Segment segment : segments) {
@@ -122,15 +122,15 @@ final class SegmentChain implements Closeable {
     }
 
     /**
-     * Whether a frame goes into the last segment. That grows while the next one is being prepared, up to twice a segment's size:
-     * a small segment would cost four fsyncs, just when the disk is busy.
+     * Returns whether the last segment accepts the frame. It may grow to twice the segment size while the next is being
+     * preallocated, because creating a small segment would cost four fsyncs just when the disk is busy.
      */
     boolean lastTakes(long frameBytes) {
         long grownBytesMax = Math.min(2 * options.segmentBytes(), WalOptions.SEGMENT_BYTES_MAX);
         return last().hasRoomFor(frameBytes) || (last().end() + frameBytes <= grownBytesMax && allocator.isPreparing());
     }
 
-    /** Begins the next segment. What is in those before it has been forced. */
+    /** Starts the next segment. All earlier segments must already be fsynced. */
     void add(Segment.Header header) throws IOException {
         Unpublished next = prepare(header);
         if (options.force()) {
@@ -140,7 +140,7 @@ final class SegmentChain implements Closeable {
         segments.addLast(next.segment());
     }
 
-    /** A segment that is to be the only one, see {@link #replaceAll}; nothing of it is forced yet. */
+    /** Allocates a segment under a temporary name and writes its header, without an fsync. */
     Unpublished prepare(Segment.Header header) throws IOException {
         SegmentAllocator.Blank blank = allocator.allocate();
         blank.file().write(header.encode(), 0);
@@ -148,7 +148,7 @@ final class SegmentChain implements Closeable {
         return new Unpublished(blank.path(), blank.file(), segment);
     }
 
-    /** Puts a segment, which has been forced, in the place of all others. */
+    /** Replaces all segments with {@code next}, which must already be fsynced. */
     void replaceAll(Unpublished next) throws IOException {
         publish(next);
         while (!segments.isEmpty()) {
@@ -164,7 +164,7 @@ final class SegmentChain implements Closeable {
         }
     }
 
-    /** Deletes the segments before the one with this sequence number, as far as a crash cannot need them. */
+    /** Deletes the segments before this sequence number, unless crash recovery could still need them. */
     void dropBefore(long sequence) throws IOException {
         // Until the last segment has an fsynced frame, only earlier ones hold a durable term and vote.
         if (options.force() && sequence == last().sequence() && last().durable() == Segment.Header.BYTES) {
@@ -181,7 +181,7 @@ final class SegmentChain implements Closeable {
         allocator.delete(segment.path());
     }
 
-    /** Forces what has not been forced of a segment. */
+    /** Fsyncs the segment if it has unsynced data, unless fsync is disabled. */
     void force(Segment segment) throws IOException {
         if (options.force() && segment.durable() != segment.end()) {
             sync(segment);
@@ -193,7 +193,7 @@ final class SegmentChain implements Closeable {
         return options.force();
     }
 
-    /** See {@link Segment#sync}. */
+    /** Runs {@link Segment#sync}, and records its duration or failure. May be called on any thread. */
     void sync(Segment segment) throws IOException {
         long begin = System.nanoTime();
         try {
@@ -205,12 +205,12 @@ final class SegmentChain implements Closeable {
         forceDurations.observeNanos(System.nanoTime() - begin);
     }
 
-    /** No file is prepared or deleted any more when this returns. */
+    /** Stops the background preallocation and deletion of files, and waits for both to end. */
     void stopAllocating() {
         allocator.close();
     }
 
-    /** Closes the files, and forces nothing. */
+    /** Closes the files without an fsync. */
     @Override
     public void close() throws IOException {
         for (Segment segment : segments) {

@@ -31,7 +31,7 @@ final class SegmentReader {
         return at + Frame.HEADER_BYTES <= size;
     }
 
-    /** The frame at this offset, if there is a whole one with the right checksum. It is valid until the next call. */
+    /** Returns the complete, verified frame at this offset, or null. The frame is valid until the next call. */
     @Nullable
     Frame frame(long at, int salt) throws IOException {
         if (!hasRoomForFrame(at)) {
@@ -56,7 +56,7 @@ final class SegmentReader {
         return true;
     }
 
-    /** Makes the window cover these bytes, and returns where they begin in it. */
+    /** Loads this range of the file into the window, and returns the range's offset within the window. */
     private int load(long at, int bytes) throws IOException {
         if (at < windowStart || at + bytes > windowStart + window.limit()) {
             int wanted = (int) Math.min(size - at, Math.max(bytes, WINDOW_BYTES));

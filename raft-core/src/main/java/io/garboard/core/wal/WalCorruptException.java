@@ -3,7 +3,7 @@ package io.garboard.core.wal;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** The log is not what was written. The message is for the operator: where, what, and what to do. */
+/** Thrown if the WAL is corrupt. The message gives the operator the location, the problem and the remedy. */
 public final class WalCorruptException extends IOException {
 
     private static final long serialVersionUID = 1L;
@@ -24,7 +24,7 @@ public final class WalCorruptException extends IOException {
         this.finding = finding;
     }
 
-    /** Where and what, without what to do. */
+    /** Returns the location and the kind of the corruption, without the remedy. */
     public String finding() {
         return finding;
     }

@@ -5,12 +5,12 @@ import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
 
 /**
- * What the log needs of the world.
+ * The dependencies of a {@link WriteAheadLog}.
  *
- * @param background runs the preparation and deletion of files, one task at a time; to be ended after the log is closed
- * @param random draws what no client can foresee, see {@link Frame}
- * @param forceDurations how long each force took
- * @param writeDurations how long each append took, before its force
+ * @param background preallocates and deletes files, one task at a time; shut it down after the WAL is closed
+ * @param random supplies checksum salts, which clients must not be able to predict; see {@link Frame}
+ * @param forceDurations records the duration of each fsync
+ * @param writeDurations records the duration of each append, excluding its fsync
  */
 public record WalEnvironment(
         Disk disk,
@@ -23,7 +23,7 @@ public record WalEnvironment(
         this(disk, background, random, forceDurations, DurationObserver.NONE);
     }
 
-    /** For a log that is open for a moment only: everything is done by who calls. */
+    /** Creates an environment for a WAL that is open only briefly. All work runs on the caller's thread. */
     public WalEnvironment(Disk disk, RandomGenerator random) {
         this(disk, Runnable::run, random, DurationObserver.NONE);
     }

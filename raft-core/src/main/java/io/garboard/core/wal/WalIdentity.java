@@ -1,6 +1,6 @@
 package io.garboard.core.wal;
 
-/** Whose log it is: written into every segment, and compared when one is opened. */
+/** The cluster and member that own a WAL. Written to every segment, and checked when the segment is opened. */
 public record WalIdentity(long clusterId, long memberId) {
 
     @Override

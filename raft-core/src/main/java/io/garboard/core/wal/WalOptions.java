@@ -1,13 +1,13 @@
 package io.garboard.core.wal;
 
 /**
- * How the log behaves.
+ * The settings of a {@link WriteAheadLog}.
  *
- * @param segmentBytes the size of a segment that was prepared ahead
- * @param smallSegmentBytes the size of one that was not: the first of all, and where preparation cannot keep up
+ * @param segmentBytes the size of a preallocated segment
+ * @param smallSegmentBytes the size of the first segment, and of any created when preallocation falls behind
  * @param cacheBytes how much entry data is kept in memory; older entries are read from disk
- * @param force whether to force at all ({@code --unsafe-no-fsync} turns it off: a crash of the machine may then lose
- *     acknowledged writes, or the whole log)
+ * @param force whether to fsync. Under {@code --unsafe-no-fsync} it is false, and a machine crash may lose acknowledged
+ *     writes, or the whole WAL
  */
 public record WalOptions(long segmentBytes, long smallSegmentBytes, long cacheBytes, boolean force) {
 
@@ -22,7 +22,7 @@ public record WalOptions(long segmentBytes, long smallSegmentBytes, long cacheBy
         }
     }
 
-    /** For a log that is open for a moment: a large segment would be prepared for nothing. */
+    /** Returns options for a WAL that is open only briefly, where preallocating a large segment would be wasted. */
     public WalOptions withSmallSegments() {
         return new WalOptions(smallSegmentBytes, smallSegmentBytes, cacheBytes, force);
     }

@@ -17,11 +17,11 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log on disk: segments of zero-filled files, to which each append adds one checksummed frame with one write and, if it
- * must be durable, one force.
+ * The Raft log on disk, as a chain of zero-filled segment files. Each append adds one checksummed frame with one write
+ * and, if it must be durable, one fsync.
  *
- * <p>Confined to one thread after it is opened, except {@link #bytesWritten}. After an append that threw, nothing is known
- * about the disk, so every further one throws too: the member must stop.
+ * <p>Confined to one thread once opened, except for {@link #bytesWritten}. After a failed append the state on disk is
+ * unknown, so all further appends fail, and the member must stop.
  */
 public final class WriteAheadLog implements LogReader, Closeable {
 
@@ -37,7 +37,7 @@ public final class WriteAheadLog implements LogReader, Closeable {
     private final InMemoryLog image;
     private final DurationObserver writeDurations;
     private final SegmentChain segments;
-    /** Where a frame is put together: outside the heap, so that it is copied once. */
+    /** The buffer in which frames are encoded. It is direct, so that the JDK need not copy them again. */
     private ByteBuffer staging = ByteBuffer.allocateDirect(STAGING_BYTES);
 
     private volatile long bytesWritten;
@@ -65,16 +65,16 @@ public final class WriteAheadLog implements LogReader, Closeable {
         return !Recovery.segmentNames(disk, directory).isEmpty();
     }
 
-    /** Whether a segment file begins at or before this entry, also one that was dropped and is not deleted yet. */
+    /** Returns whether any segment file starts at or before this index, including one that awaits deletion. */
     public static boolean hasSegmentUpTo(Disk disk, Path directory, long index) throws IOException {
         return Recovery.segmentNames(disk, directory).stream().anyMatch(name -> Segment.firstIndexOf(name) <= index);
     }
 
     /**
-     * Whose log there is in this directory, or null if there is none. A member keeps the identity it was born with, even
-     * if the addresses that it was computed from have changed.
+     * Returns the owner of the WAL in this directory, or null if there is no WAL. A member keeps its original IDs, even
+     * if the URLs from which they were computed have changed.
      *
-     * @throws WalCorruptException if no segment begins as it should
+     * @throws WalCorruptException if no segment has a valid header
      */
     public static @Nullable WalIdentity identity(Disk disk, Path directory) throws IOException {
         WalCorruptException damage = null;
@@ -96,7 +96,7 @@ public final class WriteAheadLog implements LogReader, Closeable {
         return null;
     }
 
-    /** Whether the log was created, and a crash came before its first record. */
+    /** Returns whether the WAL was created but has no record, as after a crash before its first append. */
     public static boolean isBlank(Disk disk, Path directory) throws IOException {
         List<String> names = Recovery.segmentNames(disk, directory);
         if (names.size() != 1 || Segment.sequenceOf(names.get(0)) != 1) {
@@ -112,9 +112,9 @@ public final class WriteAheadLog implements LogReader, Closeable {
     }
 
     /**
-     * Makes a new log that begins after {@code start}.
+     * Creates a WAL that starts after {@code start}.
      *
-     * @throws IOException if there is a log already, or someone else holds the directory
+     * @throws IOException if a WAL already exists, or the directory is locked
      */
     public static WriteAheadLog create(
             WalEnvironment environment, Path directory, WalIdentity identity, LogPosition start, WalOptions options)
@@ -134,10 +134,10 @@ public final class WriteAheadLog implements LogReader, Closeable {
     }
 
     /**
-     * Reads a log back. An unfinished write at its end is cut off.
+     * Opens and recovers an existing WAL. A torn write at its end is truncated.
      *
-     * @throws WalCorruptException if anything else is not as it was written
-     * @throws IOException if there is no log, it is another member's, or someone else holds the directory
+     * @throws WalCorruptException if the WAL has any other corruption
+     * @throws IOException if there is no WAL, it belongs to another member, or the directory is locked
      */
     public static WriteAheadLog open(
             WalEnvironment environment, Path directory, WalIdentity identity, WalOptions options) throws IOException {
@@ -152,9 +152,9 @@ public final class WriteAheadLog implements LogReader, Closeable {
     }
 
     /**
-     * Puts what could be read of a damaged log in its place. A crash leaves the one or the other.
+     * Atomically replaces a corrupt WAL with its salvaged content.
      *
-     * @throws IOException if it cannot be written, or someone else holds the directory
+     * @throws IOException if the new WAL cannot be written, or the directory is locked
      */
     public static void replace(
             WalEnvironment environment, Path directory, WalIdentity identity, WalOptions options, DamagedLog damaged)
@@ -162,7 +162,7 @@ public final class WriteAheadLog implements LogReader, Closeable {
         replace(environment, directory, identity, options, damaged.start(), damaged.entries(), damaged.state());
     }
 
-    /** The same with any content: these entries after {@code start}, and this hard state. */
+    /** Atomically replaces the WAL with these entries, which follow {@code start}, and this hard state. */
     public static void replace(
             WalEnvironment environment,
             Path directory,
@@ -179,7 +179,7 @@ public final class WriteAheadLog implements LogReader, Closeable {
         }
     }
 
-    /** Of a new segment. */
+    /** Returns the header for a new segment, with a random salt that is never 0. */
     private Segment.Header header(long sequence, LogPosition start, int previousChecksum, boolean beginsAnew) {
         int salt = random.nextInt();
         return new Segment.Header(sequence, identity, start, previousChecksum, beginsAnew, salt == 0 ? 1 : salt);
@@ -188,11 +188,11 @@ public final class WriteAheadLog implements LogReader, Closeable {
     // ---- writing ----
 
     /**
-     * Appends entries, which may replace the end of the log, and the new hard state. A crash leaves all of it or nothing,
-     * except that the end that is replaced may be gone already.
+     * Appends entries, which may replace the tail of the log, and the new hard state. The append is atomic in a crash,
+     * except that the replaced tail may already be truncated.
      *
-     * @param force whether it must survive a crash of the machine when this returns
-     * @throws IOException nothing may be assumed about what is on disk, so the member must stop
+     * @param force whether to fsync before returning
+     * @throws IOException if the write fails; the state on disk is then unknown, and the member must stop
      */
     public void append(List<Entry> entries, @Nullable HardState state, boolean force) throws IOException {
         if (failed) {
@@ -214,14 +214,14 @@ public final class WriteAheadLog implements LogReader, Closeable {
         void run() throws IOException;
     }
 
-    /** False under {@code --unsafe-no-fsync}. */
+    /** Returns whether fsync is enabled; false under {@code --unsafe-no-fsync}. */
     public boolean syncs() {
         return segments.syncs();
     }
 
     /**
-     * Hands out the fsync of everything appended so far. The log can be read meanwhile, but counts as failed until that has
-     * succeeded and {@link #endFsync} is called.
+     * Returns a task that fsyncs everything appended so far. The WAL stays readable, but refuses writes until the task
+     * has succeeded and {@link #endFsync} is called.
      */
     public Fsync beginFsync() {
         failed = true;
@@ -238,7 +238,7 @@ public final class WriteAheadLog implements LogReader, Closeable {
         if (!entries.isEmpty() && !image.canTake(entries.get(0).index())) {
             throw new IllegalArgumentException("entry " + entries.get(0) + " after " + image.end());
         }
-        // In each frame, so that what can be read after damage says how things stood.
+        // Every frame has the hard state, so that a repair can recover it from any frame after the corruption.
         HardState written = state == null ? image.state() : state;
         if (mustRoll(entries, Frame.sizeOf(entries, written))) {
             roll(entries);
@@ -252,8 +252,8 @@ public final class WriteAheadLog implements LogReader, Closeable {
         image.setState(written);
     }
 
-    /** Writes one frame, which is not forced. */
-    @SuppressWarnings("NonAtomicVolatileUpdate") // one writer
+    /** Writes one frame, without an fsync. */
+    @SuppressWarnings("NonAtomicVolatileUpdate") // only the WAL's thread writes
     private void writeFrame(Segment segment, List<Entry> entries, HardState state, LogPosition end) throws IOException {
         long bytes = Frame.sizeOf(entries, state) + Segment.BLOCK_BYTES;
         if (bytes > staging.capacity() || staging.capacity() > STAGING_BYTES_KEPT) {
@@ -263,7 +263,10 @@ public final class WriteAheadLog implements LogReader, Closeable {
         bytesWritten += segment.append(entries, state, end, staging);
     }
 
-    /** Entries that cut back below a segment's start belong into a new one, which then says so in its header. */
+    /**
+     * Returns whether a new segment is needed: the last one is full, or the entries truncate the log before its start,
+     * which a new segment's header must record.
+     */
     private boolean mustRoll(List<Entry> entries, long frameBytes) {
         Segment segment = segments.last();
         return !segments.lastTakes(frameBytes)
@@ -281,10 +284,9 @@ public final class WriteAheadLog implements LogReader, Closeable {
     }
 
     /**
-     * Lets the log begin anew after {@code start}, durably and with this hard state; a crash leaves the log as it was, or
-     * this one.
+     * Atomically and durably replaces the WAL with an empty one that starts after {@code start}, with this hard state.
      *
-     * @throws IOException nothing may be assumed about what is on disk, so the member must stop
+     * @throws IOException if the write fails; the state on disk is then unknown, and the member must stop
      */
     public void reset(LogPosition start, HardState state) throws IOException {
         if (failed) {
@@ -298,7 +300,7 @@ public final class WriteAheadLog implements LogReader, Closeable {
         failed = false;
     }
 
-    /** Puts a segment with these entries, durably, in the place of all others. */
+    /** Durably replaces all segments with one that holds these entries. */
     private void replaceAll(Segment.Header header, List<Entry> entries, HardState state) throws IOException {
         SegmentChain.Unpublished fresh = segments.prepare(header);
         int written = 0;
@@ -314,7 +316,7 @@ public final class WriteAheadLog implements LogReader, Closeable {
         segments.replaceAll(fresh);
     }
 
-    /** Drops segments that hold nothing but entries below {@code index}: what is kept begins at or before it. */
+    /** Drops the segments that hold only entries below {@code index}. Some lower entries may therefore remain. */
     public void dropBelow(long index) throws IOException {
         if (index <= firstIndex() || index > lastIndex()) {
             return;
@@ -331,7 +333,7 @@ public final class WriteAheadLog implements LogReader, Closeable {
     /**
      * Starts a new segment, so that all entries so far can be dropped.
      *
-     * @throws IOException nothing may be assumed about what is on disk, so the member must stop
+     * @throws IOException if the write fails; the state on disk is then unknown, and the member must stop
      */
     public void startSegment() throws IOException {
         if (failed) {
@@ -340,11 +342,11 @@ public final class WriteAheadLog implements LogReader, Closeable {
         failed = true;
         roll(List.of());
         failed = false;
-        // The new segment must hold the term and vote before the old ones go.
+        // The new segment must hold the term and vote before the old segments are deleted.
         append(List.of(), null, true);
     }
 
-    /** Like {@link #dropBelow} the next index, but that entry need not exist yet. */
+    /** Drops the segments that hold only entries up to and including {@code index}, which may be the last entry. */
     public void dropUpTo(long index) throws IOException {
         if (index != lastIndex()) {
             dropBelow(index + 1);
@@ -357,9 +359,8 @@ public final class WriteAheadLog implements LogReader, Closeable {
     }
 
     /**
-     * Frees the memory of entries up to this one, which nobody is expected to ask for any more; who does, gets them
-     * from disk. Without this they are kept until newer ones need the room, long enough to become old objects for the
-     * collector.
+     * Evicts the entries up to {@code index} from the cache; any later read of them goes to disk. Otherwise they would
+     * stay until newer entries need the room, long enough to be promoted to the old generation.
      */
     public void forget(long index) {
         image.forget(index);
@@ -411,7 +412,7 @@ public final class WriteAheadLog implements LogReader, Closeable {
         return entries;
     }
 
-    /** The entries from {@code index} on that lie in its frame and have not been replaced since: the image says which. */
+    /** Reads the frame with entry {@code index}, and returns its entries from there on, except overwritten ones. */
     private List<Entry> readFrame(long index) {
         long sequence = image.sequence(index);
         int position = image.framePosition(index);
@@ -427,7 +428,7 @@ public final class WriteAheadLog implements LogReader, Closeable {
         }
     }
 
-    /** How many bytes of frames have been written since the log was opened. Any thread. */
+    /** Returns the bytes of frames written since the WAL was opened. Thread-safe. */
     public long bytesWritten() {
         return bytesWritten;
     }
@@ -437,7 +438,7 @@ public final class WriteAheadLog implements LogReader, Closeable {
         return segments.sizeBytes();
     }
 
-    /** Forces what has not been forced, unless a write failed, and gives up the directory. */
+    /** Fsyncs any unsynced data, unless a write has failed, and releases the directory's lock. */
     @Override
     public void close() throws IOException {
         segments.stopAllocating();

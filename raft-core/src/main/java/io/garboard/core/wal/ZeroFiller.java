@@ -4,10 +4,10 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Fills files with zeros, so that later writes change neither size nor extents and a force is one flush.
+ * Fills files with zeros, so that later writes change neither size nor extents, and an fsync is a single flush.
  *
- * <p>It writes a page at a time. The kernel keeps what one write brought in units as large as that write, and writes back
- * a whole unit when a byte of it changes: after writes of 1 MiB, each force of a few kilobytes costs up to 1 MiB.
+ * <p>Writes one page at a time. The page cache holds data in units as large as the write that created them, and writes
+ * back a whole unit if one byte changes. After 1 MiB writes, an fsync of a few kilobytes would write up to 1 MiB.
  */
 final class ZeroFiller {
 
@@ -25,12 +25,12 @@ final class ZeroFiller {
         }
     }
 
-    /** Writes one slice from {@code at} on, not beyond {@code to}. */
+    /** Writes up to {@link #SLICE_BYTES} zeros at offset {@code at}, but not beyond {@code to}. */
     static void writeSlice(DiskFile file, long at, long to) throws IOException {
         long end = Math.min(at + SLICE_BYTES, to);
         ByteBuffer page = PAGE.duplicate();
         for (long next = at; next < end; ) {
-            // Up to the end of the page that it is in, so that the writes that follow are whole pages.
+            // Stop at the page boundary, so that the following writes are whole pages.
             int bytes = (int) Math.min(PAGE_BYTES - next % PAGE_BYTES, end - next);
             file.write(page.clear().limit(bytes), next);
             next += bytes;

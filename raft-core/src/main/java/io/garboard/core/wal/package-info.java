@@ -1,8 +1,8 @@
 /**
- * The write-ahead log: the one thing that is forced to disk on the way of a write.
+ * The write-ahead log (WAL), which is the only thing that is fsynced on the write path.
  *
- * <p>Starting point: {@link io.garboard.core.wal.WriteAheadLog}. The layout on disk is described in {@link
- * io.garboard.core.wal.Segment} and {@link io.garboard.core.wal.Frame}.
+ * <p>Start at {@link io.garboard.core.wal.WriteAheadLog}. The layout on disk is described in
+ * {@link io.garboard.core.wal.Segment} and {@link io.garboard.core.wal.Frame}.
  */
 @NullMarked
 package io.garboard.core.wal;

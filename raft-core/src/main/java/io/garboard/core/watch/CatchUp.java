@@ -16,17 +16,20 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings unsynced watchers up to the synced ones, one batch of history at a time; all that need a part of a batch share
- * it. Every other batch starts where the one furthest behind is: on its way it gathers the others, so that many watchers
- * cost one reading of history. The batches between start with the watcher that has waited longest, which then waits behind
- * all others: so no watcher waits for a whole history that another one wants. Confined to the watch loop.
+ * Brings unsynced watchers up to date, one batch of history at a time. All watchers whose next revision is in a batch
+ * share it. Batches alternate between two starting points: the watcher furthest behind, so that one pass over the
+ * history serves many watchers, and the watcher that has waited longest, so that no watcher waits for another's whole
+ * backlog. Confined to the watch loop.
  */
 final class CatchUp {
 
     private static final long SMALL_BATCH_BYTES = 16 << 10;
     private static final long RETRY_NANOS = 10_000_000L;
 
-    /** These are read on the loop. Otherwise steady writes could keep a watcher a step behind for ever. */
+    /**
+     * A lag of at most this many revisions is read on the watch loop. Otherwise steady writes could keep a watcher
+     * behind forever.
+     */
     private static final int LAST_REVISIONS = 16;
 
     private final WatcherGroup watchers;
@@ -70,7 +73,7 @@ final class CatchUp {
         this.nanoClock = nanoClock;
     }
 
-    /** Nanoseconds until there is something to do; {@link Long#MAX_VALUE} if every watcher is synced or has no room. */
+    /** Returns the nanoseconds until {@link #step} has work, or {@link Long#MAX_VALUE} to wait for a wake-up. */
     long nanosToNext() {
         if (fetch != null) {
             return fetch.done ? 0 : Long.MAX_VALUE;
@@ -81,7 +84,7 @@ final class CatchUp {
         return retrying ? Math.max(0, retryAtNanos - nanoClock.getAsLong()) : 0;
     }
 
-    /** Reads and dispatches one batch, if any watcher needs one; one that cannot be read just now is tried again later. */
+    /** Starts reading a batch if a watcher needs one, and dispatches it once read. Retries transient errors later. */
     void step() throws StorageException {
         if (nanosToNext() > 0) {
             return;
@@ -113,7 +116,7 @@ final class CatchUp {
             watchers.sync(first);
             return;
         }
-        // While the streams' queues hold as much as they may, little of a long batch would find room.
+        // While the response queues are at their shared memory limit, little of a large batch would fit.
         boolean crowded = counters.isCrowded(config);
         Fetch next = new Fetch(first, crowded ? SMALL_BATCH_BYTES : config.historyBytesMax());
         if (dispatcher.revision() - from < LAST_REVISIONS) {
@@ -125,7 +128,7 @@ final class CatchUp {
         fetch = next;
     }
 
-    /** One batch, read in the background. */
+    /** The read of one batch of history. It runs in the background, unless it covers only the latest revisions. */
     private final class Fetch implements WatchReads.Read {
         final Watcher first;
         final long from;
@@ -164,7 +167,7 @@ final class CatchUp {
             wake.run();
         }
 
-        /** The watch loop reads them again, for as many as fit into a response. */
+        /** Warms the cache with one response's worth of previous rows, which the watch loop will read again. */
         private void cachePrevious(Batch read) throws StorageException {
             long bytes = 0;
             for (RevisionEvents change : read.changes()) {
@@ -198,7 +201,7 @@ final class CatchUp {
         }
     }
 
-    /** A revision that is too large as a whole is read range by range, so that only the watchers it floods are canceled. */
+    /** Dispatches one key range of an oversized revision. Its watchers are canceled if even this part is too large. */
     private void dispatchPart(Batch part, long revision, Watcher first) throws StorageException {
         List<Watcher> sameRange = participants(revision, revision);
         sameRange.removeIf(watcher -> !watcher.range.equals(first.range));
@@ -233,7 +236,7 @@ final class CatchUp {
         return participants;
     }
 
-    /** What they want is gone. They learn from which revision on there is history; the header says 0, as etcd's does. */
+    /** Cancels the unsynced watchers whose next revision is compacted. The header's revision is 0, as in etcd. */
     private void cancelCompacted() {
         long compactedRevision = history.compactedRevision();
         ResponseHeader header = headers.apply(0);

@@ -19,28 +19,28 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The events at hand that fall into one range, on their way into responses: each event is encoded once, and watchers that
- * want the same events in the same form share one response. Confined to the watch loop.
+ * The events of one key range that are being dispatched. Each event is encoded once, and watchers that want the same
+ * events in the same form share one response. Confined to the watch loop.
  */
 final class EventBatch {
 
     private static final int HEADER_BYTES_MAX = 48;
 
-    /** Ascending. */
+    /** In ascending order of revision. */
     private final List<EncodedEvent> events = new ArrayList<>(1);
 
-    /** The responses with all events, by {@link Watcher#variant}. */
+    /** The cached responses that cover the whole batch, by {@link Watcher#variant}. */
     private final @Nullable SharedResponse[] whole = new @Nullable SharedResponse[Watcher.VARIANTS];
 
-    /** The same, of {@link #deferred}. */
+    /** The responses whose previous rows are read in the background, by {@link Watcher#variant}. */
     private final @Nullable SharedResponse[] deferred = new @Nullable SharedResponse[Watcher.VARIANTS];
 
-    /** The responses with the later events only, by the index of the first and the variant. */
+    /** The responses that skip the batch's earliest events, keyed by the first included index and the variant. */
     private final Map<Integer, SharedResponse> suffixes = new HashMap<>(0);
 
     private WatchReads.@Nullable Lane lane;
 
-    /** Returns whether it is the first. */
+    /** Adds an event, and returns whether it is the first in the batch. */
     boolean add(EncodedEvent event) {
         events.add(event);
         return events.size() == 1;
@@ -54,12 +54,13 @@ final class EventBatch {
     }
 
     /**
-     * What a watcher of this {@code variant} gets of the events from {@code fromRevision} on: {@link SharedResponse#EMPTY}
-     * if it wants none.
+     * Returns the response with the events from {@code fromRevision} on for a watcher of this {@code variant}, or
+     * {@link SharedResponse#EMPTY} if the watcher wants none of them.
      *
-     * @param header the same until {@link #clear}
-     * @param enoughBytes the response ends with the revision that reaches this size; see {@link SharedResponse#nextRevision}
-     * @param bytesMax if the first revision alone exceeds it, the result is {@link SharedResponse#TOO_LARGE}
+     * @param header must be the same in every call until {@link #clear}
+     * @param enoughBytes the response ends with the revision that reaches this size; see
+     *     {@link SharedResponse#nextRevision}
+     * @param bytesMax if the first revision alone exceeds this size, the result is {@link SharedResponse#TOO_LARGE}
      */
     SharedResponse response(ResponseHeader header, long fromRevision, int variant, long enoughBytes, long bytesMax)
             throws StorageException {
@@ -86,8 +87,8 @@ final class EventBatch {
     }
 
     /**
-     * The same for one new revision, with the previous rows read in the background. Null if none is needed, or if the response may
-     * exceed {@code bytesMax}.
+     * Returns a placeholder response for one new revision, whose previous rows are read in the background. Returns null
+     * if no row has to be read, or if the response may exceed {@code bytesMax}.
      */
     @Nullable
     SharedResponse deferred(ResponseHeader header, int variant, long bytesMax, WatchReads reads)
@@ -139,7 +140,7 @@ final class EventBatch {
         return response;
     }
 
-    /** The first revision from {@code revision} on that has an event; there must be one. */
+    /** Returns the first revision at or after {@code revision} that has an event. There must be one. */
     long revisionFrom(long revision) {
         return events.get(firstFrom(revision)).revision;
     }
@@ -158,7 +159,7 @@ final class EventBatch {
         return low;
     }
 
-    /** Never splits a revision: a client that reconnects resumes after the last revision that it has seen. */
+    /** Builds a response of whole revisions only, since a reconnecting client resumes after the last one it saw. */
     private SharedResponse build(ResponseHeader header, int first, int variant, long enoughBytes, long bytesMax)
             throws StorageException {
         List<ByteString> encoded = new ArrayList<>();
@@ -203,8 +204,8 @@ final class EventBatch {
     }
 
     /**
-     * An event and its bytes as {@code mvccpb.Event}, made when first wanted, once without and once with the previous row,
-     * whatever the number of watchers and ranges. Rows are copied, never decoded.
+     * An event and its encoding as {@code mvccpb.Event}. It is encoded lazily, once without and once with the previous
+     * row, whatever the number of watchers and ranges. Rows are copied, never decoded.
      *
      * <p>Layout: {@code type} = 1 (absent for a put), {@code kv} = 2, {@code prev_kv} = 3.
      */
@@ -223,7 +224,7 @@ final class EventBatch {
         private @Nullable SharedResponse responseWithPrevious;
         private @Nullable SharedResponse deferred;
 
-        /** @param history where the previous row is */
+        /** @param history the source of the key's previous row */
         EncodedEvent(long revision, Event event, EventHistory history) {
             this.revision = revision;
             this.event = event;
@@ -234,12 +235,12 @@ final class EventBatch {
             return event.type() == Event.Type.PUT;
         }
 
-        /** An upper estimate, with the previous row. */
+        /** Returns an upper bound on the encoded size, including the previous row. */
         private long sizeBytes() {
             return 24L + event.row().length + event.previousBytes();
         }
 
-        /** The response with this event alone, which all ranges share. */
+        /** Returns the response that holds only this event. All ranges share it. */
         private SharedResponse response(ResponseHeader header, boolean previous) throws StorageException {
             SharedResponse response = previous ? responseWithPrevious : plainResponse;
             if (response == null) {
@@ -276,7 +277,8 @@ final class EventBatch {
         }
 
         /**
-         * As etcd reads it: the key at the revision before, if that is not compacted, even where the row is still there.
+         * Returns the key's previous row. As in etcd, null if the preceding revision is compacted, even if the row
+         * exists.
          */
         private byte @Nullable [] previousRow(long compactedRevision) throws StorageException {
             Revision previous = event.previous();

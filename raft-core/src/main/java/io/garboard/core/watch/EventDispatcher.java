@@ -17,17 +17,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Puts events into the queues of the streams that watch them: new ones for synced watchers, a batch of history for
- * unsynced ones. Confined to the watch loop.
+ * Puts events into the queues of the streams that watch them: new events for synced watchers, and batches of history
+ * for unsynced ones. Confined to the watch loop.
  *
- * <p>Invariant: a synced watcher has, in its stream's queue or beyond, every event of its range up to {@link #revision},
- * unless it waits for a revision above. So a progress notification with that revision overtakes nothing.
+ * <p>Invariant: every event that a synced watcher wants up to {@link #revision} has been queued for its stream. So a
+ * progress notification with that revision overtakes no event.
  */
 final class EventDispatcher {
 
     private static final Logger LOG = LoggerFactory.getLogger(EventDispatcher.class);
 
-    /** What a watch id can add to a response. */
+    /** The maximum encoded size of a response's watch id field. */
     private static final int ID_BYTES_MAX = 11;
 
     private final WatcherGroup watchers;
@@ -37,12 +37,12 @@ final class EventDispatcher {
     private final WatchConfig config;
     private final WatchCounters counters;
     private final WatchReads reads;
-    /** The ranges that the events at hand fall into. */
+    /** The watched ranges that contain at least one of the events being dispatched. */
     private final List<RangeWatchers> matched = new ArrayList<>();
 
     private long revision;
 
-    /** @param history its current revision is where new events start: readers see it now */
+    /** @param history the store's history; new events start after its current revision */
     EventDispatcher(
             WatcherGroup watchers,
             EventHistory history,
@@ -119,7 +119,7 @@ final class EventDispatcher {
     private void sendNew(ResponseHeader header, Watcher watcher) throws StorageException {
         SharedResponse response;
         try {
-            // Fragments are cut by their exact sizes.
+            // Fragmenting needs exact sizes, so a response that may need it is not deferred.
             SharedResponse deferred = watcher.range.events.deferred(
                     header, watcher.variant, watcher.fragment ? fragmentBytes / 2 : revisionBytesMax(), reads);
             response = deferred != null ? deferred : response(header, revision, watcher);
@@ -139,7 +139,10 @@ final class EventDispatcher {
         }
     }
 
-    /** A large backlog of other clients reduces the limit, but never below one put with its previous value. */
+    /**
+     * Returns the size limit of one revision's response. A large backlog in the response queues reduces the limit, but
+     * never below one put with its previous value.
+     */
     private long revisionBytesMax() {
         long backlogBytes = Math.max(0, counters.pendingBytes() - config.allResponseBytesMax() / 2);
         return Math.max(2 * fragmentBytes, config.revisionBytesMax() - backlogBytes);
@@ -150,7 +153,7 @@ final class EventDispatcher {
                 header, fromRevision, watcher.variant, config.responseBytesMax(), revisionBytesMax());
     }
 
-    /** Clients take this for a compaction: they list again, and watch from there. */
+    /** Cancels the watcher as if the revision were compacted, so that its client lists again and watches from there. */
     void cancelOversized(Watcher watcher, long oversizedRevision) {
         LOG.warn(
                 "canceled a watcher, which must list again: the events of revision {} do not fit into memory."
@@ -166,7 +169,7 @@ final class EventDispatcher {
                 .build());
     }
 
-    /** Returns false, having queued nothing, if the stream's queue is full. */
+    /** Queues the response for the watcher. Returns false, having queued nothing, if the stream's queue is full. */
     private boolean send(Watcher watcher, SharedResponse response) {
         if (response.count() == 0) {
             return true;
@@ -181,7 +184,7 @@ final class EventDispatcher {
     }
 
     private boolean sendFragments(Watcher watcher, SharedResponse response) {
-        // Only the watch loop puts in, so the room that there is now stays.
+        // Only the watch loop adds responses, so no other thread can fill the queue after this check.
         if (watcher.stream.responses.isFull()) {
             return false;
         }
@@ -194,8 +197,8 @@ final class EventDispatcher {
     /**
      * Dispatches a batch of history to unsynced watchers.
      *
-     * @param participants each lacks a part of the batch, and nothing before it
-     * @throws StorageException the watchers it had not come to are where they were
+     * @param participants watchers whose next revision is in the batch
+     * @throws StorageException if a read fails; the watchers not yet served keep their position
      */
     void dispatch(Batch batch, List<Watcher> participants) throws StorageException {
         ResponseHeader header = headers.apply(batch.lastRevision());
@@ -236,9 +239,7 @@ final class EventDispatcher {
         }
     }
 
-    /**
-     * The events from {@code from} to {@code to} never came: synced watchers that want any of them read them from history.
-     */
+    /** Skips revisions whose events were not queued. Synced watchers become unsynced and read them from history. */
     void skip(long from, long to, Iterable<HubStream> streams) {
         advance(from, to);
         for (HubStream stream : streams) {

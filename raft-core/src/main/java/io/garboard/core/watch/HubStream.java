@@ -18,8 +18,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One client's stream: its requests wait for the watch loop, its responses for the transport, both in bounded queues. The
- * transport's side is thread-safe and does nothing but queue; the rest is confined to the watch loop and says so.
+ * One client's watch stream. Its requests wait for the watch loop and its responses for the transport, both in bounded
+ * queues. The transport's methods are thread-safe and only touch these queues. The fields marked below are confined to
+ * the watch loop.
  */
 final class HubStream implements WatchStream {
 
@@ -30,17 +31,17 @@ final class HubStream implements WatchStream {
 
     /** Every watcher whose id is taken, in the order of creation. */
     final Map<Long, Watcher> watchers = new LinkedHashMap<>();
-    /** Those that wait for room in the queue of responses. */
+    /** The watchers that wait for room in the response queue. */
     final Set<Watcher> victims = new LinkedHashSet<>(2);
-    /** Where the search for a free id starts. */
+    /** The watch id at which the search for an unused one starts. */
     long nextId;
     /** The time between two progress notifications; 0 before the first watcher asks for them. */
     long progressPeriodNanos;
 
     long nextProgressNanos;
-    /** Tells it from others whose time comes at the same nanosecond. */
+    /** Breaks ties between streams whose progress notifications are due in the same nanosecond. */
     long progressNumber;
-    /** Who was permitted to watch; empty as long as nobody has to say. */
+    /** The authenticated user of this stream; empty while authentication is disabled. */
     String user = "";
 
     final RequestContext context;
@@ -53,8 +54,8 @@ final class HubStream implements WatchStream {
     private volatile @Nullable EtcdError end;
 
     /**
-     * @param onReady there is a response after {@link #poll} had none
-     * @param toLoop asks the watch loop to look at this stream
+     * @param onReady called when a response becomes available after {@link #poll} returned null
+     * @param toLoop schedules this stream on the watch loop
      */
     HubStream(
             RequestContext context,
@@ -116,7 +117,7 @@ final class HubStream implements WatchStream {
         }
     }
 
-    /** The member ends it: what waits is thrown away and the transport learns why. Any thread. */
+    /** Ends the stream from the server's side: discards its queues and tells the transport why. Thread-safe. */
     void end(EtcdError reason) {
         if (!closed) {
             end = reason;
@@ -129,31 +130,34 @@ final class HubStream implements WatchStream {
         return closed;
     }
 
-    /** Asks the loop to look here, once until it does. Any thread. */
+    /** Schedules this stream on the watch loop, unless it is already scheduled. Thread-safe. */
     void schedule() {
         if (scheduled.compareAndSet(false, true)) {
             toLoop.accept(this);
         }
     }
 
-    /** The loop looks now: what comes after this is news. */
+    /** Called by the watch loop before it processes this stream, so that a later change reschedules the stream. */
     void clearScheduled() {
         scheduled.set(false);
     }
 
     /**
-     * The responses on their way to the transport, in order. Bounded: when it is full it takes no more events, and their
-     * watchers fall back to reading history until the transport has taken half of it out. Answers to requests are always
-     * taken, since a stream's requests wait while it is full.
+     * The bounded, ordered queue of responses for the transport. When it is full it refuses events, and their watchers
+     * resume from history once the transport has drained half of it. Responses to create and cancel requests are always
+     * accepted, since a stream's requests are not handled while the queue is full.
      *
-     * <p>The watch loop puts in, the transport's thread takes out.
+     * <p>The watch loop adds responses, and the transport's thread removes them.
      */
     final class ResponseQueue {
 
-        /** What a waiting response costs besides its events. */
+        /** The memory charged for a queued response, in addition to its encoded size. */
         private static final int OVERHEAD_BYTES = 64;
 
-        /** Events join their watcher's waiting response once this part of the queue is full: by default at 128, as in etcd. */
+        /**
+         * A watcher's responses are merged once the queue holds its capacity divided by this number: by default 128
+         * responses, as in etcd.
+         */
         private static final int MERGE_FROM_PART = 128;
 
         private static final int MERGED_BYTES_MAX = 64 << 10;
@@ -163,7 +167,7 @@ final class HubStream implements WatchStream {
         /** Each watcher's last response, as long as nothing but events has been queued after it. */
         private final Map<Long, QueuedResponse> mergeable = new HashMap<>(0);
 
-        /** Counts merged responses singly. */
+        /** The number of queued responses, counting each part of a merged response. */
         private int size;
 
         private long bytes;
@@ -171,17 +175,17 @@ final class HubStream implements WatchStream {
         private boolean transportWaits = true;
         private boolean refused;
 
-        /** Takes a response, unless the queue is full. */
+        /** Queues a response, or returns false if the queue is full. */
         boolean offer(SharedResponse response, long watchId) {
             return add(response, watchId, false);
         }
 
-        /** Takes a response, full or not. */
+        /** Queues a response even if the queue is full. */
         void put(SharedResponse response, long watchId) {
             add(response, watchId, true);
         }
 
-        /** Takes an answer to a request, full or not. */
+        /** Queues a create or cancel response even if the queue is full. */
         void put(WatchResponse answer) {
             put(new SharedResponse(answer), answer.getWatchId());
         }
@@ -205,7 +209,7 @@ final class HubStream implements WatchStream {
             return true;
         }
 
-        @SuppressWarnings("ReferenceEquality") // the very same message, whose bytes are counted already
+        @SuppressWarnings("ReferenceEquality") // a repeat of the same instance is charged only once
         private void enqueue(SharedResponse response, long watchId, boolean mayMerge) {
             int cost = OVERHEAD_BYTES + (response == last ? 0 : response.sizeBytes());
             last = response;
@@ -230,7 +234,7 @@ final class HubStream implements WatchStream {
             counters.pendingEvents.add(response.count());
         }
 
-        /** Whether it is full; if so, the watch loop looks at the stream again when there is room. */
+        /** Returns whether the queue is full. If so, the stream is scheduled again when there is room. */
         synchronized boolean isFull() {
             return checkFull();
         }
@@ -243,7 +247,7 @@ final class HubStream implements WatchStream {
             return full;
         }
 
-        /** The next response; after null, {@code onReady} runs when there is one. */
+        /** Returns the next response, or null if none is ready, in which case {@code onReady} runs later. */
         private @Nullable WatchResponse poll() {
             QueuedResponse next;
             boolean room;
@@ -281,7 +285,7 @@ final class HubStream implements WatchStream {
             counters.pendingEvents.add(-response.count());
         }
 
-        /** Throws away what waits; the stream is closed and takes nothing more. */
+        /** Discards all queued responses. Call only after the stream is closed. */
         private synchronized void clear() {
             for (QueuedResponse waiting : queue) {
                 waiting.parts().forEach(this::release);

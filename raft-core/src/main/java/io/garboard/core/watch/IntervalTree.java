@@ -7,13 +7,13 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ranges, found by a key they contain: an AVL tree ordered by range in which every node knows the greatest end below it,
- * so that a search leaves out whole subtrees that end before the key. Adding and removing cost O(log n); finding k
- * ranges costs O(k log n) at most.
+ * Finds the key ranges that contain a key. This is an AVL tree ordered by range, in which every node stores the
+ * greatest range end of its subtree, so a search skips subtrees that end before the key. Adding and removing cost O(log
+ * n); finding k ranges costs O(k log n) at most.
  *
  * <p>Confined to the watch loop.
  *
- * @param <V> what hangs on a range
+ * @param <V> the type of the value stored for each range
  */
 final class IntervalTree<V> {
 
@@ -28,7 +28,7 @@ final class IntervalTree<V> {
         Node<V> right;
 
         int height = 1;
-        /** Of this subtree; null if a range in it has no end. */
+        /** The greatest range end in this subtree, or null if one of its ranges is unbounded. */
         byte @Nullable [] greatestEnd;
 
         Node(KeyRange range, V value) {
@@ -40,7 +40,7 @@ final class IntervalTree<V> {
 
     private @Nullable Node<V> root;
 
-    /** Adds a range that is not there yet. */
+    /** Adds a range, which must not be in the tree yet. */
     void add(KeyRange range, V value) {
         root = add(root, range, value);
     }
@@ -61,7 +61,7 @@ final class IntervalTree<V> {
         return balance(node);
     }
 
-    /** What hangs on exactly this range; null if it is not there. */
+    /** Returns the value stored for exactly this range, or null if there is none. */
     @Nullable
     V get(KeyRange range) {
         Node<V> node = root;
@@ -75,7 +75,6 @@ final class IntervalTree<V> {
         return null;
     }
 
-    /** Removes a range if it is there. */
     void remove(KeyRange range) {
         root = remove(root, range);
     }
@@ -110,7 +109,7 @@ final class IntervalTree<V> {
         return first;
     }
 
-    /** Shows the value of every range that contains {@code key}. */
+    /** Passes the value of every range that contains {@code key} to the consumer. */
     void forEachContaining(byte[] key, Consumer<? super V> consumer) {
         visit(root, key, consumer);
     }
@@ -180,7 +179,7 @@ final class IntervalTree<V> {
         return node == null ? 0 : node.height;
     }
 
-    /** A tree that leans to one side has a child there. */
+    /** Asserts that a child exists, which always holds on the taller side of an unbalanced node. */
     private static <V> Node<V> present(@Nullable Node<V> node) {
         return Objects.requireNonNull(node);
     }

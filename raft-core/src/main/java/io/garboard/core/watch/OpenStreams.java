@@ -9,23 +9,23 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * The watch streams, and which of them the watch loop must look at: one that has a request, room for responses again, or
- * is closed.
+ * Tracks the open watch streams, and processes those that have a new request, have room for responses again, or were
+ * closed.
  *
- * <p>Confined to the watch loop, except {@link #schedule} and {@link #isAnyScheduled}. Invariants: a stream is known here
- * from the loop's first look at it until it is closed, and only then counted and watched for; its requests are handled in
- * order, and one that has to wait, for room or for events on their way, holds up those behind it.
+ * <p>Confined to the watch loop, except {@link #schedule} and {@link #isAnyScheduled}. A stream is registered and
+ * counted from its first processing until it is closed. Its requests are handled in order, so a request that waits for
+ * room or for undispatched events blocks the later ones.
  */
 final class OpenStreams {
 
-    /** How many requests of a stream are handled before the others get their turn. */
+    /** The maximum number of one stream's requests that are handled before other streams get their turn. */
     private static final int TURN_MAX = 256;
 
     private final WatcherGroup watchers;
     private final WatchRequestHandler handler;
     private final ProgressNotifier progress;
     private final WatchCounters counters;
-    /** At most every open stream once. */
+    /** The streams that wait to be processed, each at most once. */
     private final ConcurrentLinkedQueue<HubStream> scheduled = new ConcurrentLinkedQueue<>();
 
     private final Set<HubStream> streams = new LinkedHashSet<>();
@@ -38,22 +38,21 @@ final class OpenStreams {
         this.counters = counters;
     }
 
-    /** Has the loop look at a stream, which does not ask again before that. Any thread. */
+    /** Queues a stream for the next step. The stream must not be queued already. Thread-safe. */
     void schedule(HubStream stream) {
         scheduled.add(stream);
     }
 
-    /** Any thread. */
+    /** Thread-safe. */
     boolean isAnyScheduled() {
         return !scheduled.isEmpty();
     }
 
-    /** Those that are known. */
     Set<HubStream> all() {
         return Collections.unmodifiableSet(streams);
     }
 
-    /** Looks at every stream that is scheduled now. */
+    /** Processes every stream that is currently scheduled. */
     void step() {
         for (int turns = scheduled.size(); turns > 0; turns--) {
             HubStream stream = scheduled.poll();
@@ -91,7 +90,7 @@ final class OpenStreams {
         stream.schedule();
     }
 
-    /** Events of further revisions have been dispatched: requests that waited for that are tried again. */
+    /** Reschedules the streams whose progress requests were waiting for more revisions to be dispatched. */
     void eventsDispatched() {
         awaitingEvents.forEach(HubStream::schedule);
         awaitingEvents.clear();
@@ -106,7 +105,6 @@ final class OpenStreams {
         }
     }
 
-    /** Ends every stream that is known. */
     void endAll() {
         for (HubStream stream : List.copyOf(streams)) {
             stream.end(EtcdError.STOPPED);

@@ -8,13 +8,13 @@ import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 
 /**
- * Tells idle watchers that asked for it, from time to time, how far they are. Each stream has a period of its own, the
- * configured one plus up to a tenth, so that streams which were opened together are not all notified together. A watcher
- * that had events since the last time is left out. Confined to the watch loop.
+ * Sends periodic progress notifications to the idle watchers that requested them. Each stream's period is the
+ * configured interval plus up to 10% jitter, so that streams opened together are not notified together. A watcher that
+ * received events during the period is skipped. Confined to the watch loop.
  */
 final class ProgressNotifier {
 
-    /** How many random values the jitter is made from. */
+    /** The number of distinct jitter values. */
     private static final int JITTER_STEPS = 1 << 20;
 
     private final EventDispatcher dispatcher;
@@ -22,7 +22,7 @@ final class ProgressNotifier {
     private final LongSupplier nanoClock;
     private final LongSupplier random;
     private final long intervalNanos;
-    /** Whose turn is next comes first. */
+    /** Ordered by the time of the next notification. */
     private final TreeSet<HubStream> streams;
 
     private long started;
@@ -45,7 +45,7 @@ final class ProgressNotifier {
                         .thenComparingLong(stream -> stream.progressNumber));
     }
 
-    /** Has {@code stream} notified from now on, if it is not yet. */
+    /** Starts periodic notifications for the stream, unless they are already started. */
     void start(HubStream stream) {
         if (stream.progressPeriodNanos == 0) {
             long step = Math.floorMod(random.getAsLong(), JITTER_STEPS);
@@ -62,7 +62,7 @@ final class ProgressNotifier {
         }
     }
 
-    /** Notifies those whose time has come. */
+    /** Sends the notifications that are due. */
     void step() {
         long now = nanoClock.getAsLong();
         while (!streams.isEmpty() && streams.first().nextProgressNanos - now <= 0) {
@@ -86,7 +86,7 @@ final class ProgressNotifier {
         }
     }
 
-    /** A response without events: the revision that the watcher has everything up to. */
+    /** Returns a progress notification: a response without events that carries the last dispatched revision. */
     WatchResponse notification(long watchId) {
         return WatchResponse.newBuilder()
                 .setHeader(headers.apply(dispatcher.revision()))
@@ -94,7 +94,7 @@ final class ProgressNotifier {
                 .build();
     }
 
-    /** Nanoseconds until the next time comes; {@link Long#MAX_VALUE} if none does. */
+    /** Returns the nanoseconds until the next notification is due, or {@link Long#MAX_VALUE} if none is scheduled. */
     long nanosToNext() {
         return streams.isEmpty()
                 ? Long.MAX_VALUE

@@ -35,12 +35,12 @@ final class QueuedResponse {
         return sizeBytes;
     }
 
-    /** What it counts against the queue's limit. */
+    /** Returns the bytes that this response counts against its queue's limit. */
     long costBytes() {
         return costBytes;
     }
 
-    /** If not, {@code onProgress} runs when it is worth asking again. */
+    /** Returns whether all parts are complete. If not, {@code onProgress} runs when the first pending one completes. */
     boolean isComplete(Runnable onProgress) {
         while (completeParts < parts.size() && parts.get(completeParts).isComplete(onProgress)) {
             completeParts++;
@@ -48,7 +48,7 @@ final class QueuedResponse {
         return completeParts == parts.size();
     }
 
-    /** All events, under the last part's header. */
+    /** Merges the events of all parts into one response, with the last part's header. */
     WatchResponse build() {
         if (parts.size() == 1) {
             return parts.get(0).to(watchId);

@@ -8,10 +8,10 @@ import java.util.List;
 import java.util.function.LongFunction;
 
 /**
- * Ends watchers whose user has lost the right to watch their range. It is asked after events were taken and before they are
- * dispatched, so nobody gets an event that is later than the loss. Confined to the watch loop.
+ * Cancels watchers whose user has lost permission to watch their range. The check runs after events are fetched and
+ * before they are dispatched, so no watcher gets an event newer than the revocation. Confined to the watch loop.
  *
- * <p>etcd lets such a watcher go on for as long as its stream is open.
+ * <p>etcd, by contrast, keeps such a watcher for as long as its stream is open.
  */
 final class RightsMonitor {
 
@@ -36,7 +36,7 @@ final class RightsMonitor {
         this.checked = permissions.state();
     }
 
-    /** Looks at every watcher if rights have changed since the last time. */
+    /** Rechecks every watcher if permissions have changed since the last call. */
     void check() {
         Object now = permissions.state();
         if (!now.equals(checked)) {
@@ -47,7 +47,7 @@ final class RightsMonitor {
 
     private void check(HubStream stream) {
         if (stream.user.isEmpty()) {
-            // Nobody had to say so far.
+            // Authentication may have been enabled since the stream's watchers were created.
             stream.user = permissions.userOf(stream.context);
         }
         for (Watcher watcher : List.copyOf(stream.watchers.values())) {

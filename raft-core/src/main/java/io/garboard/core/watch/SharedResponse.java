@@ -11,21 +11,22 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A response but for its watch id, so that the queues of many streams share it.
+ * A watch response without its watch id, so that the queues of many streams can share it.
  *
- * <p>It may be queued before its previous values are read, and is immutable once it is complete. It counts the places in queues that hold it, so that its bytes count once.
+ * <p>It may be queued before its previous values are read, and is immutable once it is complete. It is
+ * reference-counted, so that its bytes are charged only once.
  */
 final class SharedResponse {
 
-    /** For a watcher that filters everything out: no response. */
+    /** Marks that there is nothing to send, because the watcher wants none of the events. */
     static final SharedResponse EMPTY = new SharedResponse(WatchResponse.getDefaultInstance());
 
-    /** For a watcher whose next revision does not fit into memory. */
+    /** Marks that the events of a watcher's next revision do not fit into memory. */
     static final SharedResponse TOO_LARGE = new SharedResponse(WatchResponse.getDefaultInstance(), -1);
 
     private volatile WatchResponse response;
 
-    /** Null once it is complete. Changed under this object's lock. */
+    /** The callbacks to run on completion; null once the response is complete. Changed under this object's lock. */
     private volatile @Nullable Set<Runnable> waiting;
 
     private final int count;
@@ -33,7 +34,7 @@ final class SharedResponse {
     private final long nextRevision;
     private final AtomicInteger holders = new AtomicInteger();
 
-    /** @param response without a watch id if it is to be shared */
+    /** @param response must have no watch id if it is to be shared */
     SharedResponse(WatchResponse response) {
         this(response, 0);
     }
@@ -45,7 +46,7 @@ final class SharedResponse {
         this.count = response.getEventsCount();
     }
 
-    /** A placeholder for so many events, of about this size. */
+    /** Creates a placeholder with an event count and an estimated size, which {@link #complete} fills in later. */
     SharedResponse(int count, int sizeBytes) {
         this.response = WatchResponse.getDefaultInstance();
         this.waiting = new LinkedHashSet<>();
@@ -64,7 +65,7 @@ final class SharedResponse {
         woken.forEach(Runnable::run);
     }
 
-    /** If not, {@code onComplete} runs when it is. */
+    /** Returns whether the response is complete. If not, {@code onComplete} runs on completion. */
     boolean isComplete(Runnable onComplete) {
         if (waiting == null) {
             return true;
@@ -82,7 +83,7 @@ final class SharedResponse {
         return nextRevision < 0;
     }
 
-    /** The first revision of its batch that it leaves out; 0 if none. */
+    /** Returns the first revision of the event batch that did not fit into this response, or 0 if all did. */
     long nextRevision() {
         return nextRevision;
     }
@@ -96,7 +97,7 @@ final class SharedResponse {
         return sizeBytes;
     }
 
-    /** The builder shares the list of events, it does not copy it. */
+    /** Returns the response with the given watch id. The list of events is shared, not copied. */
     WatchResponse to(long watchId) {
         return response.getWatchId() == watchId
                 ? response
@@ -110,19 +111,19 @@ final class SharedResponse {
         }
     }
 
-    /** One more place holds it; returns whether it is the only one. */
+    /** Increments the reference count, and returns whether this is the only reference. */
     boolean hold() {
         return holders.getAndIncrement() == 0;
     }
 
-    /** One place less holds it; returns whether none does now. */
+    /** Decrements the reference count, and returns whether it reached zero. */
     boolean release() {
         return holders.decrementAndGet() == 0;
     }
 
     /**
-     * Splits it as etcd does: a response that would reach {@code sizeBytesMax} is cut before the event that brings it
-     * there, but holds one event at least. All but the last are marked as fragments, and the mark counts for the size.
+     * Splits the response as etcd does: each part ends before the event that would make it reach {@code sizeBytesMax},
+     * but holds at least one event. All parts but the last have the fragment flag, which counts towards the size.
      */
     List<SharedResponse> split(long watchId, long sizeBytesMax) {
         int idBytes =

@@ -4,23 +4,23 @@ import io.garboard.core.task.HeapShare;
 import java.time.Duration;
 
 /**
- * The bounds of a {@link WatchHub}. Memory for watching is at most the queue from the apply loop, plus one batch
- * of history, plus all queues of responses (each may pass its bound by one response).
+ * The limits of a {@link WatchHub}. Events take at most the memory of the queue from the apply loop, one batch of
+ * history, and all response queues, each of which may exceed its limit by one response.
  *
- * @param responsesMax how many responses wait for one stream's transport before its queue is full
- * @param responseBytesMax how many bytes; events shared by neighbouring responses count once
- * @param allResponseBytesMax how many bytes wait in all such queues together before each counts as full unless it is empty
- * @param publishedEventsMax how many events wait between apply loop and watch loop before watchers fall back to history
- * @param publishedBytesMax how many bytes of rows
- * @param historyRevisionsMax how many revisions of history are read at once for watchers that catch up: etcd's 1,000
- * @param historyBytesMax about how many bytes of history are read at once
- * @param requestsMax how many requests of one stream may wait; one that sends more without reading is ended
- * @param requestBytesMax how many bytes of requests
+ * @param responsesMax the capacity of one stream's response queue
+ * @param responseBytesMax that queue's capacity in bytes; events shared by adjacent responses count once
+ * @param allResponseBytesMax the total bytes in all response queues at which every non-empty one counts as full
+ * @param publishedEventsMax the events queued from the apply loop at which watchers fall back to history
+ * @param publishedBytesMax the bytes of rows queued from the apply loop at which watchers fall back to history
+ * @param historyRevisionsMax the revisions of history read at once for unsynced watchers; 1,000 in etcd
+ * @param historyBytesMax the approximate bytes of history read at once
+ * @param requestsMax the capacity of one stream's request queue; a stream that exceeds it is ended
+ * @param requestBytesMax the request queue's capacity in bytes
  * @param revisionBytesMax the largest response with the events of one revision; a watcher that needs more is canceled
  * @param watcherBytesMax the heap for all watchers; further ones are refused
- * @param fragmentBytes from which size on a response is split for a watcher that allows it: etcd's max-request-bytes plus
- *     512 KiB
- * @param progressInterval how often idle watchers that asked for it are told the revision; each stream adds up to a tenth
+ * @param fragmentBytes the size at which a response is split for a watcher that allows it: etcd's max-request-bytes
+ *     plus 512 KiB
+ * @param progressInterval the interval of progress notifications; each stream adds up to 10% jitter
  */
 public record WatchConfig(
         int responsesMax,
@@ -37,10 +37,10 @@ public record WatchConfig(
         long fragmentBytes,
         Duration progressInterval) {
 
-    /** As {@link #of} with etcd's figures for what its flags set. */
+    /** The limits with etcd's default fragment size and progress interval. */
     public static final WatchConfig DEFAULT = of((3L << 19) + (1L << 19), Duration.ofMinutes(10));
 
-    /** The limits that suit this heap, and etcd's figures where etcd has one. */
+    /** Returns limits scaled to this JVM's heap, with etcd's values where etcd has the same limit. */
     public static WatchConfig of(long fragmentBytes, Duration progressInterval) {
         return new WatchConfig(
                 16_384,

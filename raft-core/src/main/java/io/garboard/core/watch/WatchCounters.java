@@ -5,7 +5,7 @@ import io.garboard.core.task.HeapBudget.Part;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 
-/** What the hub counts. Any thread. */
+/** The counters and gauges of a {@link WatchHub}. Thread-safe. */
 public final class WatchCounters {
 
     private static final int WATCHER_BYTES = 512;
@@ -26,7 +26,6 @@ public final class WatchCounters {
         heap.charge(Part.REQUESTS, pendingBytes::get);
     }
 
-    /** Open streams. */
     public long streams() {
         return streams.sum();
     }
@@ -40,7 +39,7 @@ public final class WatchCounters {
         return slowWatchers.sum();
     }
 
-    /** Events that streams have taken out since the process started. */
+    /** Returns the total number of events handed to the transport. */
     public long events() {
         return events.sum();
     }
@@ -50,12 +49,14 @@ public final class WatchCounters {
         return pendingEvents.sum();
     }
 
-    /** Bytes that wait in the streams' queues; those that several share count once. */
+    /** Returns the bytes that wait in the streams' queues. A shared response counts once. */
     public long pendingBytes() {
         return pendingBytes.get();
     }
 
-    /** Whether the streams' queues hold as much as they may. They take no more than they leave to other requests. */
+    /**
+     * Returns whether the response queues together are at their limit, or exceed both 1 MiB and the free heap budget.
+     */
     boolean isCrowded(WatchConfig config) {
         long bytes = pendingBytes();
         return bytes >= config.allResponseBytesMax() || (bytes > SMALL_BACKLOG_BYTES && bytes > heap.freeBytes());

@@ -21,20 +21,20 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings every change to whoever watches it.
+ * Delivers every change of the key space to its watchers.
  *
- * <p>{@link #publish}, {@link #open} and the streams' methods may be called from any thread and never block: they leave
- * something for the watch loop and wake it. All work happens in {@link #step}, which is confined to the watch loop: the one
- * that {@link #start} starts, or a test that steps the hub itself. The hub reads no clock of its own.
+ * <p>{@link #publish}, {@link #open} and the streams' methods are thread-safe and never block: they queue work for the
+ * watch loop and wake it. All work happens in {@link #step}, which is confined to the watch loop, or to a test that
+ * steps the hub itself. The hub uses only the clock that it is given.
  *
- * <p>A watcher is <i>synced</i> as long as it gets events as they are published. It turns <i>unsynced</i> when it starts
- * in the past, when its stream's queue of responses is full, or when the queue from the apply loop was; it then reads what
- * it lacks from history until it has caught up. Every event goes into its stream's queue exactly once, whole revisions at a
+ * <p>A watcher is <i>synced</i> while it gets events as they are published. It becomes <i>unsynced</i> when it starts
+ * in the past, when its stream's response queue is full, or when the queue from the apply loop overflows. It then reads
+ * from history until it has caught up. Every event goes into its stream's queue exactly once, whole revisions at a
  * time, in order.
  */
 public final class WatchHub implements WatchService {
 
-    /** How many revisions one step handles before the others get their turn. */
+    /** The maximum number of revisions that one step dispatches before it turns to other work. */
     private static final int TURN_MAX = 256;
 
     private final WatchConfig config;
@@ -46,12 +46,11 @@ public final class WatchHub implements WatchService {
 
     private volatile @Nullable Loop loop;
     private volatile boolean closed;
-    /** Whether there is any watcher: without, changes are not queued and the loop sleeps on. */
+    /** Whether any watcher exists. If none does, changes are not queued and the watch loop is not woken. */
     private volatile boolean watched;
 
     // ---- confined to the watch loop ----
 
-    /** What is dispatched next. */
     private Arrived arrived = Arrived.NOTHING;
 
     private final WatcherGroup watchers;
@@ -63,10 +62,11 @@ public final class WatchHub implements WatchService {
     private @Nullable Thread confinedTo;
 
     /**
-     * @param history what was before; what it says is current now is where new events start
-     * @param headers a response header for a revision, complete with cluster, member and term; called by the watch loop
-     * @param nanoClock monotonic, for progress notifications
-     * @param random for their jitter
+     * Creates a hub whose new events start after the current revision of {@code history}.
+     *
+     * @param headers builds the complete response header for a revision; called on the watch loop
+     * @param nanoClock a monotonic clock, for progress notifications and retries
+     * @param random the source of jitter for progress notifications
      */
     public WatchHub(
             WatchConfig config,
@@ -108,7 +108,7 @@ public final class WatchHub implements WatchService {
                 this::wake);
     }
 
-    /** Starts the loop that calls {@link #step} while there is work. Once. */
+    /** Starts the watch loop, which calls {@link #step} while there is work. Call at most once. */
     public void start(MemberThreads threads) {
         reads.start(threads);
         Loop started = threads.loop("watch", this::step);
@@ -120,13 +120,13 @@ public final class WatchHub implements WatchService {
         return counters;
     }
 
-    // ---- any thread ----
+    // ---- thread-safe ----
 
     /**
-     * Takes the changes of the key space on their way to the watchers. Called by the apply loop once for each batch of
-     * applied commands, after readers can see its changes and before the commands are answered.
+     * Queues changes for their watchers. Called by the apply loop once for each batch of applied commands, after
+     * readers can see the changes and before the commands' responses are sent.
      *
-     * @param changes ascending, each revision once; may be empty
+     * @param changes in ascending order, each revision once; may be empty
      */
     public void publish(List<RevisionEvents> changes) {
         if (changes.isEmpty()) {
@@ -138,15 +138,15 @@ public final class WatchHub implements WatchService {
             published.skip(
                     changes.get(0).revision(), changes.get(changes.size() - 1).revision());
         }
-        // Read again: a watcher that came meanwhile must hear of what it may lack.
+        // Read the flag again: a watcher created meanwhile must catch up on the skipped revisions.
         if (watched) {
             wake();
         }
     }
 
     /**
-     * Called by the apply loop when the key space went from before {@code fromRevision} to {@code toRevision} in one step,
-     * after readers can see that: what changed in between is in the history, as far as it has not been compacted.
+     * Reports that the store jumped over these revisions (inclusive) without publishing their events, so watchers must
+     * read them from history. Called by the apply loop after readers can see {@code toRevision}.
      */
     public void skipped(long fromRevision, long toRevision) {
         published.skip(fromRevision, toRevision);
@@ -176,8 +176,8 @@ public final class WatchHub implements WatchService {
     }
 
     /**
-     * Ends every stream, at the next step, and from now on every new one at once. If the loop was started, waits until it
-     * has done so and ended.
+     * Ends every open stream at the next step, and every later stream immediately. If the watch loop was started, waits
+     * until it has run that step and stopped.
      */
     public void close() {
         closed = true;
@@ -191,10 +191,10 @@ public final class WatchHub implements WatchService {
     // ---- confined to the watch loop ----
 
     /**
-     * Does a bounded piece of what there is to do.
+     * Does a bounded amount of the pending work.
      *
-     * @return after how many nanoseconds to call it again unless woken: 0 if there is more to do now,
-     *     {@link Long#MAX_VALUE} if nothing but a call will bring more
+     * @return the nanoseconds until the next call, unless the loop is woken earlier: 0 if more work is pending,
+     *     {@link Long#MAX_VALUE} to wait for a wake-up
      */
     public long step() {
         assert confined() : "step() is confined to one thread";
@@ -203,7 +203,7 @@ public final class WatchHub implements WatchService {
         }
         try {
             dispatchPublished();
-            // Before a new watcher is confirmed, or its first events would have to be read back.
+            // Set before a new watcher is confirmed, or its first events would have to be read from history.
             if (streams.isAnyScheduled()) {
                 watched = true;
             }
@@ -263,19 +263,19 @@ public final class WatchHub implements WatchService {
     }
 
     /**
-     * What the watch loop takes from the apply loop at once.
+     * The changes that the watch loop takes from the publish queue at once.
      *
-     * @param changes ascending
+     * @param changes in ascending order of revision
      * @param skippedFrom the first revision that was skipped, above all in {@code changes}; 0 if none was
-     * @param skippedTo the last
+     * @param skippedTo the last revision that was skipped
      */
     private record Arrived(Queue<RevisionEvents> changes, long skippedFrom, long skippedTo) {
         static final Arrived NOTHING = new Arrived(new ArrayDeque<>(0), 0, 0);
     }
 
     /**
-     * Changes on their way from the apply loop to the watch loop. Bounded: when it is full, changes are skipped from then
-     * on, and the watch loop learns from which to which revision, so that watchers read them from history.
+     * The bounded queue of changes from the apply loop to the watch loop. Once it is full, it records only the revision
+     * range of further changes, and watchers read those from history.
      */
     private static final class PublishQueue {
 
@@ -293,7 +293,7 @@ public final class WatchHub implements WatchService {
             this.bytesMax = config.publishedBytesMax();
         }
 
-        /** Never blocks for longer than it takes to add to a queue. */
+        /** Queues the changes, or records them as skipped if the queue is full. Never waits for room. */
         synchronized void add(List<RevisionEvents> published) {
             for (int i = 0; i < published.size(); i++) {
                 RevisionEvents change = published.get(i);
@@ -306,7 +306,7 @@ public final class WatchHub implements WatchService {
             }
         }
 
-        /** These revisions are to be read from history, if anybody wants them. */
+        /** Records that watchers must read these revisions (inclusive) from history. */
         synchronized void skip(long from, long to) {
             if (skippedFrom == 0) {
                 skippedFrom = from;

@@ -5,7 +5,7 @@ import io.garboard.core.mvcc.KeyRange;
 import io.garboard.core.service.RequestContext;
 import org.jspecify.annotations.Nullable;
 
-/** Who may watch what. Any thread. */
+/** Decides which users may watch which key ranges. Thread-safe. */
 public interface WatchPermissions {
 
     /** Everybody may watch everything. */
@@ -31,14 +31,14 @@ public interface WatchPermissions {
         }
     };
 
-    /** Equal to the one before as long as nobody has gained or lost a right. */
+    /** Returns a token that equals the previous result as long as no permission has changed. */
     Object state();
 
-    /** Why a caller may not watch a range; null if it may. */
+    /** Returns the error that denies the caller a watch on the range, or null if the watch is permitted. */
     @Nullable
     EtcdError refuses(RequestContext context, KeyRange range);
 
-    /** The name of a caller who is permitted something: what it shows to prove that may expire, and it keeps watching. */
+    /** Returns the caller's user name. Later checks use the name, so that a watch outlives the caller's token. */
     String userOf(RequestContext context);
 
     /** Whether a user still may watch a range. */

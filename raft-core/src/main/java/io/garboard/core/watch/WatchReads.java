@@ -9,14 +9,14 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the backend for the watch loop, which must not wait for the disk. Until it is started, reads run inline. */
+/** Runs backend reads for the watch loop, which must not wait for the disk. Until {@link #start}, they run inline. */
 final class WatchReads {
     private static final int THREADS = 16;
     private static final int THREADS_PER_LANE = 4;
     private static final long RETRY_NANOS = 10_000_000;
     private static final long CLOSE_MILLIS = 5_000;
 
-    /** A task must not last as long as a backlog does, or the pool would look stalled. */
+    /** Limits the length of one pool task. A task that drained a whole backlog would make the pool look stalled. */
     private static final int READS_PER_TASK = 64;
 
     interface Read {
@@ -25,7 +25,7 @@ final class WatchReads {
 
     private final FaultHandler faults;
 
-    /** Counts reads: the pool would take each retry for progress. */
+    /** Tracks completed reads, since the pool's own stall detector would count each retry as progress. */
     private volatile StallDetector stalls = new StallDetector("watch-read");
 
     private volatile @Nullable Worker worker;
@@ -47,12 +47,12 @@ final class WatchReads {
         }
     }
 
-    /** The reads of one key range. It gets only some of the threads, so a cold range does not delay the others. */
+    /** A queue of reads, such as one key range's. It gets only some threads, so slow reads do not delay other lanes. */
     final class Lane {
         private final Queue<Read> waiting = new ArrayDeque<>(1);
         private int threads;
 
-        /** On the watch loop. A read in the background is repeated after a transient error. */
+        /** Submits a read. Call on the watch loop. A background read is retried after a transient error. */
         void submit(Read read) throws StorageException {
             Worker pool = worker;
             if (pool == null) {

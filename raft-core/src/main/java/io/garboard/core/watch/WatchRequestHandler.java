@@ -14,7 +14,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries out the requests of streams and answers them. Confined to the watch loop, except {@link RequestQueue}.
+ * Handles the requests of watch streams. Confined to the watch loop, except {@link RequestQueue}.
  *
  * <p>Source: etcd's {@code server/etcdserver/api/v3rpc/watch.go} and {@code server/storage/mvcc/watcher.go}.
  */
@@ -22,7 +22,7 @@ final class WatchRequestHandler {
 
     private static final Logger LOG = LoggerFactory.getLogger(WatchRequestHandler.class);
 
-    /** The watch id of answers that belong to no watcher. */
+    /** The watch id of responses that belong to no watcher. */
     static final long NO_ID = -1;
 
     private static final String EMPTY_RANGE = "mvcc: watcher range is empty";
@@ -53,7 +53,6 @@ final class WatchRequestHandler {
         this.hasRoom = hasRoom;
     }
 
-    /** One request. */
     sealed interface Request {
 
         record Create(WatchCreateRequest request) implements Request {}
@@ -63,7 +62,7 @@ final class WatchRequestHandler {
         record Progress() implements Request {}
     }
 
-    /** Returns false if the request must wait until the events of all revisions that readers see have been dispatched. */
+    /** Handles a request, or returns false if it must wait until the store's current revision has been dispatched. */
     boolean handle(HubStream stream, Request request) {
         if (request instanceof Request.Create create) {
             create(stream, create.request());
@@ -105,8 +104,8 @@ final class WatchRequestHandler {
     }
 
     /**
-     * "Now" is what readers see, whose last events may still be on their way to the watch loop: a watcher from now on is
-     * synced and skips them.
+     * Creates and confirms a watcher. Without a start revision it starts after the revision that readers see: it is
+     * synced at once, and skips any earlier events that the watch loop has yet to dispatch.
      */
     private void create(HubStream stream, long id, KeyRange range, WatchCreateRequest request) {
         long now = history.currentRevision();
@@ -147,8 +146,9 @@ final class WatchRequestHandler {
     }
 
     /**
-     * Says nothing unless every watcher of the stream is synced: the client asks again. As with etcd, one that was canceled
-     * by a compaction counts as not synced until its client cancels it too.
+     * Handles a progress request, or returns false if it must wait for undispatched events. Sends nothing unless all of
+     * the stream's watchers are synced; the client retries. As in etcd, a watcher canceled by a compaction counts as
+     * unsynced until its client cancels it too.
      */
     private boolean progress(HubStream stream) {
         long now = history.currentRevision();
@@ -168,12 +168,12 @@ final class WatchRequestHandler {
     }
 
     /**
-     * One stream's requests on their way to the watch loop, in order. Bounded: a client that sends more than it lets the
-     * member answer is cut off, see {@link #add}. The transport's thread puts in, the watch loop takes out.
+     * The bounded, ordered queue of one stream's requests. A stream that overflows it is ended; see {@link #add}. The
+     * transport's thread adds requests, and the watch loop removes them.
      */
     static final class RequestQueue {
 
-        /** What a request costs besides its encoded size. */
+        /** The memory charged for a queued request, in addition to its encoded size. */
         private static final int OVERHEAD_BYTES = 64;
 
         private final ArrayDeque<Request> queue = new ArrayDeque<>(2);
@@ -186,7 +186,7 @@ final class WatchRequestHandler {
             this.bytesMax = bytesMax;
         }
 
-        /** Returns false if there is no room: the stream is to be ended. */
+        /** Returns false if the queue is full, in which case the caller must end the stream. */
         synchronized boolean add(Request request) {
             if (queue.size() >= requestsMax || bytes >= bytesMax) {
                 return false;
@@ -200,7 +200,7 @@ final class WatchRequestHandler {
             return queue.peek();
         }
 
-        /** Removes what {@link #peek} showed, unless the stream was closed meanwhile and its requests are gone. */
+        /** Removes the request that {@link #peek} returned, unless the queue was cleared meanwhile. */
         synchronized void remove(Request shown) {
             if (shown.equals(queue.peek())) {
                 queue.remove();

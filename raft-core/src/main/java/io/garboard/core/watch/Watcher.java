@@ -6,25 +6,25 @@ import io.garboard.etcd.rpc.WatchCreateRequest;
 import io.garboard.etcd.rpc.WatchCreateRequest.FilterType;
 
 /**
- * One watcher and how far it has got. Confined to the watch loop.
+ * One watcher and its position in the history. Confined to the watch loop.
  *
- * <p>Invariant: every event that concerns it below {@link #next} has been put into its stream's queue, none from there on
- * has.
+ * <p>Invariant: every event that it wants below revision {@link #next} has been queued for its stream, and no later
+ * one.
  */
 final class Watcher {
 
     /** How a watcher gets its next events. */
     enum State {
-        /** As they are published: it has all that have been dispatched. */
+        /** The watcher is up to date, and gets events as they are published. */
         SYNCED,
-        /** From history, and its stream has room. */
+        /** The watcher reads from history, and its stream has room for responses. */
         UNSYNCED,
-        /** From history, once its stream has room again; etcd's name. */
+        /** The watcher will read from history once its stream has room again. The name is etcd's. */
         VICTIM,
-        /** Not at all. */
+        /** The watcher gets no more events. */
         CANCELED;
 
-        /** Whether it lacks events that synced watchers have. */
+        /** Returns whether a watcher in this state has to catch up from history. */
         boolean isBehind() {
             return this == UNSYNCED || this == VICTIM;
         }
@@ -40,21 +40,21 @@ final class Watcher {
     final HubStream stream;
     final long id;
     final RangeWatchers range;
-    /** As asked for; 0 for "from now on". */
+    /** The requested start revision; 0 means "from now on". */
     final long startRevision;
 
     final boolean fragment;
     final boolean progressNotify;
-    /** Which form of the events it wants: watchers of one range and variant share their responses. */
+    /** The prev_kv flag and the filters, as bits. Watchers with the same range and variant share their responses. */
     final int variant;
 
-    /** Changed by its group, which begins with adding it. */
+    /** Changed only by {@link WatcherGroup}. It is {@code CANCELED} until the watcher is added. */
     State state = State.CANCELED;
-    /** The first revision that it may still get. */
+    /** The first revision whose events may still be sent to this watcher. */
     long next;
-    /** Whether it is told of progress the next time: not if it had events since the last. */
+    /** Whether to send the next periodic progress notification: false if events were sent in this period. */
     boolean progressDue = true;
-    /** Where it is among the synced ones of its range. */
+    /** The index of this watcher in {@link RangeWatchers#synced}, while it is synced. */
     int place = -1;
 
     Watcher(HubStream stream, long id, RangeWatchers range, WatchCreateRequest request) {
@@ -76,7 +76,7 @@ final class Watcher {
         return state == State.SYNCED;
     }
 
-    /** Whether it is synced and the revision that it waits for has come. */
+    /** Returns whether this watcher is synced and does not start after {@code revision}. */
     boolean isCurrent(long revision) {
         return state == State.SYNCED && startRevision <= revision;
     }

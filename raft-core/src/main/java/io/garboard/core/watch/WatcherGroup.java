@@ -13,12 +13,12 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * All watchers: by range, to find those that an event concerns, and the unsynced ones in the order in which they take
- * their turns. Every change of a watcher's state happens here. Confined to the watch loop.
+ * Indexes all watchers by key range, and keeps the unsynced ones in the order in which they catch up. Every change of a
+ * watcher's state happens here. Confined to the watch loop.
  */
 final class WatcherGroup {
 
-    /** For single keys. */
+    /** The watchers of single keys. */
     private final Map<KeyRange, RangeWatchers> keys = new HashMap<>();
 
     private final IntervalTree<RangeWatchers> ranges = new IntervalTree<>();
@@ -31,11 +31,11 @@ final class WatcherGroup {
         this.counters = counters;
     }
 
-    /** The watchers of one range, and the events at hand that fall into it. */
+    /** The watchers of one key range, and the events that are being dispatched to them. */
     static final class RangeWatchers {
 
         final KeyRange range;
-        /** In no particular order. Who walks it and may remove the current one walks from the end. */
+        /** Unordered. A loop that may remove the current watcher must iterate backwards. */
         final List<Watcher> synced = new ArrayList<>(2);
 
         final EventBatch events = new EventBatch();
@@ -45,7 +45,6 @@ final class WatcherGroup {
             this.range = range;
         }
 
-        /** Whether it has any that is not synced. */
         boolean hasUnsynced() {
             return size > synced.size();
         }
@@ -55,7 +54,7 @@ final class WatcherGroup {
             synced.add(watcher);
         }
 
-        /** The last one moves into the gap, so that this costs O(1). */
+        /** Removes the watcher in O(1), by moving the last element into its slot. */
         private void removeSynced(Watcher watcher) {
             int end = synced.size() - 1;
             Watcher last = synced.get(end);
@@ -74,13 +73,13 @@ final class WatcherGroup {
         return heapBytes;
     }
 
-    /** Counted as if no two shared a range. */
+    /** Estimates one watcher's heap use, as if it shared its range with no other. */
     private static long heapBytes(KeyRange range) {
         byte[] to = range.to();
         return 512L + range.from().length + (to == null ? 0 : to.length);
     }
 
-    /** Adds a watcher that still lacks events from {@code next} on, or, if {@code synced}, lacks none of the past. */
+    /** Adds a watcher whose first revision is {@code next}. Unless {@code synced}, it starts by reading history. */
     Watcher add(HubStream stream, long id, KeyRange range, WatchCreateRequest request, long next, boolean synced) {
         RangeWatchers watchers = of(range);
         Watcher watcher = new Watcher(stream, id, watchers, request);
@@ -106,7 +105,7 @@ final class WatcherGroup {
         return watchers;
     }
 
-    /** It gets nothing more; its id stays taken until the stream cancels it. */
+    /** Stops all events for the watcher. Its id stays in use until it is also removed from its stream. */
     void remove(Watcher watcher) {
         if (watcher.state == State.CANCELED) {
             return;
@@ -125,36 +124,36 @@ final class WatcherGroup {
         }
     }
 
-    /** It has everything that synced watchers have. */
+    /** Marks a watcher that has caught up as synced. */
     void sync(Watcher watcher) {
         move(watcher, State.SYNCED);
     }
 
-    /** It reads history from {@code next} on, after those that are unsynced already. */
+    /** Makes the watcher read history from revision {@code next}, queued behind the other unsynced watchers. */
     void unsync(Watcher watcher, long next) {
         watcher.next = next;
         move(watcher, State.UNSYNCED);
     }
 
-    /** Its stream has no room: it reads history from {@code next} on when there is. */
+    /** Pauses a watcher whose response queue is full. It later resumes from history at revision {@code next}. */
     void block(Watcher watcher, long next) {
         watcher.next = next;
         move(watcher, State.VICTIM);
     }
 
-    /** The stream has room again. */
+    /** Resumes the paused watchers of a stream whose response queue has room again. */
     void unblock(HubStream stream) {
         for (Watcher watcher : List.copyOf(stream.victims)) {
             move(watcher, State.UNSYNCED);
         }
     }
 
-    /** Those that can read history now, whose turn it is first. Not to be changed while it is walked. */
+    /** Returns a live view of the watchers ready to read history, in turn order. Change no state while iterating. */
     Set<Watcher> unsynced() {
         return Collections.unmodifiableSet(unsynced);
     }
 
-    /** Shows the watchers of every range that contains {@code key}. */
+    /** Passes the watchers of every range that contains {@code key} to the consumer. */
     void forEachMatching(byte[] key, Consumer<RangeWatchers> consumer) {
         if (!keys.isEmpty()) {
             RangeWatchers single = keys.get(KeyRange.single(key));

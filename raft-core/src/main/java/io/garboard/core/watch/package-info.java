@@ -1,5 +1,5 @@
 /**
- * Watchers: who watches what, how far each has got, and the bounded queues that their streams take responses from.
+ * The watch service: watchers, their positions in the history, and their streams' bounded response queues.
  *
  * <p>Start at {@link io.garboard.core.watch.WatchHub}.
  */

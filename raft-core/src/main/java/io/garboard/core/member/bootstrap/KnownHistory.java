@@ -11,8 +11,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the peer handshake relies on: where this history began, and which members have run. Both are replicated state, but a
- * crash or a rebuild sets the engine back, so they are also recorded beside the WAL as soon as they are applied.
+ * The facts that the peer handshake checks: the data's origin (its bootstrap or restore), and which members have ever
+ * started. Both are replicated state, but a crash or a rebuild can roll the backend back, so they are also recorded in
+ * the WAL directory as soon as they are applied.
  *
  * <p>Written by the apply loop, read by any thread.
  */
@@ -24,7 +25,7 @@ public final class KnownHistory {
     private final @Nullable LogPosition imported;
     private volatile HistoryOrigin origin = HistoryOrigin.UNKNOWN;
 
-    /** @throws IOException if the engine and the WAL belong to different histories */
+    /** @throws IOException if the backend and the WAL come from different bootstraps or restores */
     public KnownHistory(Markers.Wal markers, ClusterMembership cluster) throws IOException {
         this.markers = markers;
         this.cluster = cluster;
@@ -36,7 +37,7 @@ public final class KnownHistory {
         }
     }
 
-    /** Records what has been applied since the last call; durable when it returns. */
+    /** Writes markers for any newly applied origin and started members. They are durable on return. */
     public void record() throws IOException {
         HistoryOrigin applied = origin();
         if (!applied.equals(origin)) {
@@ -56,7 +57,7 @@ public final class KnownHistory {
         return origin.or(cluster.origin());
     }
 
-    /** Null unless this member has taken part in an import. */
+    /** Returns the position at which the imported etcd log ended, or null if the member took part in no import. */
     public @Nullable LogPosition imported() {
         return imported;
     }

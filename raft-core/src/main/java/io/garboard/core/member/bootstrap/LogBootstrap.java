@@ -24,8 +24,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes a WAL's initial membership: the founders for a new WAL, or this member alone at the end of an existing one for
- * {@code --force-new-cluster}. Runs on the starting thread, before the node starts.
+ * Writes a WAL's initial membership: the initial members for a new WAL, or this member alone at the end of an existing
+ * one for {@code --force-new-cluster}. Runs on the starting thread, before the node starts.
  */
 public final class LogBootstrap {
 
@@ -39,7 +39,7 @@ public final class LogBootstrap {
                 .withForce(config.forceLog());
     }
 
-    /** The payloads of a new cluster's first entries: the same on each of its founding members. */
+    /** Returns the payloads of a new cluster's first entries, which are identical on every initial member. */
     public static List<byte[]> founding(List<ClusterMember> founders) {
         return founders.stream()
                 .map(founder -> MembershipChange.newBuilder()
@@ -58,7 +58,7 @@ public final class LogBootstrap {
      *
      * @param directory must not hold a WAL
      * @param founders must be the same on every member
-     * @param commands encoded; they complete the state
+     * @param commands the encoded commands that the restored backend has yet to apply
      */
     public static void create(
             WalEnvironment environment,
@@ -77,21 +77,21 @@ public final class LogBootstrap {
         NodeLog.createEmpty(environment, directory, identity, WalOptions.DEFAULT.withSmallSegments());
     }
 
-    /** Clients such as Patroni reject a response that has a known cluster id and a lower Raft term. */
+    /** Raises the WAL's term, since clients such as Patroni reject a known cluster id with a lower Raft term. */
     public static void continueTerm(WalEnvironment environment, Path directory, WalIdentity identity, long term)
             throws IOException {
         NodeLog.raiseTerm(environment, directory, identity, WalOptions.DEFAULT.withSmallSegments(), term);
     }
 
-    /**
-     * Records a restored engine's history origin, and the applied position at which the WAL from {@link #create}
-     * starts.
-     */
+    /** Records a restored backend's origin, and the applied position at which the WAL of {@link #create} starts. */
     public static void begin(StateMachineStorage engine) throws StorageException {
         begin(engine, 0);
     }
 
-    /** The same with a salt, which tells apart histories that begin with the same rows but with other entries. */
+    /**
+     * Records a restored backend's origin and applied position. The salt distinguishes origins that have the same rows
+     * but different initial log entries.
+     */
     public static void begin(StateMachineStorage engine, long salt) throws StorageException {
         WriteBatch batch = new WriteBatch();
         try (ReadView view = engine.openReadView()) {
@@ -102,7 +102,7 @@ public final class LogBootstrap {
         engine.sync();
     }
 
-    /** {@code --force-new-cluster}: rewrites the log on disk. */
+    /** Implements {@code --force-new-cluster}: rewrites the WAL so that this member is the only member. */
     public static void removeOtherMembers(MemberConfig config, MemberEnvironment environment, StateMachine machine)
             throws IOException {
         MembershipChange change = MembershipChange.newBuilder()

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The engine that a member starts with, and the installer that can replace it. */
+/** The backend that a member starts with, and the installer that can replace it. */
 public final class MemberStorage {
 
     private static final Logger LOG = LoggerFactory.getLogger(MemberStorage.class);
@@ -33,19 +33,12 @@ public final class MemberStorage {
         this.replacesDamaged = installer != null && installer.isRebuilding();
     }
 
-    /**
-     * An engine that is never replaced: the member neither sends nor receives snapshots. For a single member, and
-     * tests.
-     */
+    /** Wraps a backend that is never replaced, so the member exchanges no snapshots. For one member, and tests. */
     public static MemberStorage of(StateMachineStorage engine) {
         return new MemberStorage(engine, null);
     }
 
-    /**
-     * Opens the engine in use.
-     *
-     * @param verify whether the start reads every row, and so finds the corrupt ones
-     */
+    /** Opens the live backend. With {@code verify}, this start reads every row, and so finds corrupt ones. */
     public static MemberStorage open(DataDir dir, Engines engines, boolean verify)
             throws StorageException, IOException {
         EngineInstaller installer = new EngineInstaller(dir, engines);
@@ -63,8 +56,8 @@ public final class MemberStorage {
     }
 
     /**
-     * Records whether there are other voters. A rebuild also passes through a count of one, so that counts only after a
-     * decrease.
+     * Records on disk whether another voter exists to rebuild from. A rebuild also passes through a count of one, so
+     * that count is recorded only after a decrease.
      */
     public void voters(int count) {
         if (installer != null && (count > 1 || count < voters)) {
@@ -77,19 +70,20 @@ public final class MemberStorage {
         voters = count;
     }
 
-    /** Whether another voter has the data, so that the next start can rebuild a corrupt engine. Any thread. */
+    /** Returns whether another voter has the data, from which a corrupt backend can be rebuilt. Thread-safe. */
     public boolean isReplaceable() {
         return installer != null && installer.isReplaceable();
     }
 
-    /** Whether this start began or resumed a rebuild. Stays true after the rebuild completes. */
+    /** Returns whether this start began or resumed rebuilding a corrupt backend. Stays true after the rebuild. */
     public boolean replacesDamaged() {
         return replacesDamaged;
     }
 
     /**
-     * Records a failure for the next start. Damage is final, since a later scan may not meet it. After an I/O error that start
-     * reads every row: such an error can hit all members at once, and they must not all discard their engines. Any thread.
+     * Records a backend failure for the next start. Proven corruption is final, since a later scan may miss it. A mere
+     * I/O error only makes that start verify every row: such an error can hit all members at once, and they must not
+     * all discard their backends. Thread-safe.
      */
     public void failed(Throwable failure) {
         for (Throwable cause = failure; installer != null && cause != null; cause = cause.getCause()) {
@@ -104,14 +98,17 @@ public final class MemberStorage {
         }
     }
 
-    /** The member has left its cluster, so nobody will supply what a repair has set aside: those copies stay. */
+    /**
+     * Makes the copies of unfinished repairs permanent after {@code --force-new-cluster}, since no peer is left to
+     * supply their data.
+     */
     public void forced() throws IOException {
         if (installer != null) {
             installer.dir().markers().clearRepairs();
         }
     }
 
-    /** Checks that the engine and this WAL belong together. */
+    /** Checks that the backend and the WAL belong together, and gives them a shared id if they have none. */
     public void bind(Markers.Wal wal, WalIdentity owner, RandomGenerator random) throws IOException, StorageException {
         String id = WalBinding.check(engine, wal, owner, random);
         if (installer != null) {
@@ -119,7 +116,7 @@ public final class MemberStorage {
         }
     }
 
-    /** Only for an engine that was not passed to a member, which would close it itself. */
+    /** Closes the backend. Call only if it was not passed to a member, which closes it itself. */
     public void close() throws StorageException {
         engine.close();
     }
@@ -128,7 +125,7 @@ public final class MemberStorage {
         return engine;
     }
 
-    /** Null if this member neither sends nor receives snapshots. */
+    /** Returns the snapshot installer, or null if this member neither sends nor receives snapshots. */
     public @Nullable EngineInstaller installer() {
         return installer;
     }

@@ -10,10 +10,13 @@ import java.util.List;
 import java.util.zip.CRC32;
 import java.util.zip.CRC32C;
 
-/** Tells restored states apart. It guards against mistakes, not forgery, so two CRCs of different polynomials are enough. */
+/**
+ * A 64-bit digest that identifies a restored state. It guards against mistakes, not forgery, so two CRCs with different
+ * polynomials are enough.
+ */
 final class RestoreDigest {
 
-    /** What clients can see. Table meta is left out: its backup lineage depends on when each machine listed the store. */
+    /** The client-visible tables. Omits {@code meta}, whose backup lineage varies with the time of each restore. */
     private static final List<Table> TABLES =
             List.of(Tables.KEY, Tables.LEASE, Tables.AUTH, Tables.AUTH_USERS, Tables.AUTH_ROLES);
 
@@ -22,7 +25,7 @@ final class RestoreDigest {
 
     private RestoreDigest() {}
 
-    /** Never 0. */
+    /** Returns the digest of the view's rows, which is never 0. */
     static long of(ReadView view) throws StorageException {
         RestoreDigest digest = new RestoreDigest();
         for (Table table : TABLES) {

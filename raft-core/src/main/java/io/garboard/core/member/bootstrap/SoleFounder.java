@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /**
- * Notices that a member has founded an empty cluster in place of the one that it belongs to. kubeadm lists only the node itself in
- * {@code --initial-cluster}, so nothing else tells a lost disk from a first start. Any thread.
+ * Detects that a member has bootstrapped an empty cluster instead of rejoining its own. kubeadm lists only the node
+ * itself in {@code --initial-cluster}, so only a call from a peer tells a lost disk from a first start. Thread-safe.
  */
 public final class SoleFounder {
 
@@ -29,7 +29,7 @@ public final class SoleFounder {
         this.foundedAlone = markers.isBootstrappedAlone();
     }
 
-    /** The operator has vouched for this cluster, by adding a member or by forcing it. Durable when it returns. */
+    /** Durably records that the bootstrap was intended, as adding a member or {@code --force-new-cluster} shows. */
     public void confirm() throws IOException {
         if (foundedAlone) {
             foundedAlone = false;
@@ -37,16 +37,18 @@ public final class SoleFounder {
         }
     }
 
-    /** Whether any call would show that the founding was a mistake. */
+    /** Returns whether this member bootstrapped alone and is still empty, so any trusted peer's claim stops it. */
     public boolean isInDoubt() {
         return foundedAlone && isEmpty.getAsBoolean();
     }
 
     /**
-     * Whether a trusted member of another cluster shows that this one must stop. Once there is data, the caller must have a leader,
-     * and have seen this member run: neither new members with a wrong list nor a node of a former cluster may stop one that is in use.
+     * Returns whether a trusted member of another cluster, by dialing this member's peer URL, shows that this member
+     * must stop. Once this member has data, {@code missed} is also required, so that neither misconfigured new members
+     * nor a leftover node of a former cluster can stop it.
      *
-     * @param authority the host and port that the caller has dialled
+     * @param authority the host and port that the caller dialed
+     * @param missed whether the caller's cluster has a leader, and has seen the dialed member run
      */
     public boolean isClaimed(String authority, boolean missed) {
         List<ClusterMember> members = cluster.members();

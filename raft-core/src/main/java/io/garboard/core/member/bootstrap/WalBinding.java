@@ -19,15 +19,16 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * Ties an engine to its WAL by a random id that both carry. Indexes and member ids repeat after a restore, so they cannot.
+ * Pairs a backend with its WAL by a shared random id, since indexes and member ids repeat after a restore.
  *
- * <p>The WAL gets the id first. An engine without one is new, or was last opened by an earlier release, and adopts it.
+ * <p>The WAL gets the id first. A backend without one is new, or was last opened by an earlier release, and adopts the
+ * WAL's.
  */
 public final class WalBinding {
 
     private WalBinding() {}
 
-    /** Binds a restored engine to the directory in which its WAL is about to be created. The caller syncs the engine. */
+    /** Binds a restored backend to the directory in which its WAL will be created. The caller fsyncs the backend. */
     public static void create(StateMachineStorage engine, Markers.Wal wal, RandomGenerator random)
             throws IOException, StorageException {
         String id = Long.toHexString(random.nextLong());
@@ -36,10 +37,10 @@ public final class WalBinding {
     }
 
     /**
-     * Checks the pair at startup, and completes the binding.
+     * Checks at startup that the backend and the WAL belong together, and writes their id where it is missing.
      *
-     * @return the id
-     * @throws IOException if the engine belongs to another WAL
+     * @return the shared id
+     * @throws IOException if the backend belongs to another WAL, or its WAL is missing
      */
     static String check(StateMachineStorage engine, Markers.Wal wal, WalIdentity owner, RandomGenerator random)
             throws IOException, StorageException {
@@ -63,7 +64,7 @@ public final class WalBinding {
         List<String> walIds = wal.ids();
         String id =
                 engineId != null ? engineId : walIds.isEmpty() ? Long.toHexString(random.nextLong()) : walIds.get(0);
-        // Also when it exists: the process that created it may have died before the fsync.
+        // Add the marker even if it exists: the process that created it may have died before the fsync.
         if (engineId == null || walIds.isEmpty()) {
             wal.addId(id);
         }
@@ -78,7 +79,7 @@ public final class WalBinding {
         try {
             write(engine, id);
         } catch (StorageException e) {
-            // A full engine must still start, so that space can be freed. The next start tries again.
+            // A full backend must still start, so that space can be freed. The next start retries the write.
             if (e.kind() != StorageException.Kind.FULL) {
                 throw e;
             }

@@ -1,4 +1,4 @@
-/** Opens the WAL and the engine, and decides whether a member may start on them. */
+/** Opens the WAL and the backend, and decides whether a member may start on them. */
 @NullMarked
 package io.garboard.core.member.bootstrap;
 

@@ -15,10 +15,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 
 /**
- * Proposes this member's name and client URLs until the member list has them. Any thread.
+ * Proposes this member's name and client URLs until the member list has them. Thread-safe.
  *
- * <p>Peers expect a named member to have history ({@link PeerHandler#isStarted}), so it publishes only once it has some
- * on disk. A sole member need not wait: the commit itself requires its fsync.
+ * <p>Peers conclude that a named member with only bootstrap entries has lost its data ({@link PeerHandler#isStarted}),
+ * so a member publishes only after it has fsynced a later, committed entry. A sole member need not wait, since the
+ * commit itself requires its fsync.
  */
 public final class AttributePublisher {
 
@@ -44,14 +45,14 @@ public final class AttributePublisher {
         this.scheduler = scheduler;
     }
 
-    /** May publish again while the WAL is still being replayed, which is harmless. */
+    /** Proposes the attributes unless they are applied. During WAL replay this may repeat them, which is harmless. */
     public void publish() {
         boolean leaderKnown = proposals.node().leadership().leaderId() != 0;
         if (!leaderKnown || isPublished() || !inFlight.compareAndSet(false, true)) {
             return;
         }
         if (!hasDurableHistory.getAsBoolean() && !isAlone()) {
-            // The leader's first entry is not fsynced yet.
+            // The leader's first entry is not committed and fsynced here yet, so retry shortly.
             scheduler.after(HISTORY_MILLIS, () -> {
                 inFlight.set(false);
                 publish();

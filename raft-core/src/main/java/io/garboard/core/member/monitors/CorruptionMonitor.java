@@ -26,7 +26,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compares the members' data by hashes, and raises alarm CORRUPT for a member whose data differs. Any thread.
+ * Compares hashes of the members' data, and raises the CORRUPT alarm for a member that differs. Thread-safe.
  *
  * <p>Source: etcd's {@code server/etcdserver/corrupt.go}.
  */
@@ -93,7 +93,7 @@ public final class CorruptionMonitor {
     /**
      * Compares this member's hash with its peers' at the same revision.
      *
-     * @param done receives the ids of those that differ; unreachable peers are skipped
+     * @param done receives the ids of the peers that differ; unreachable peers are skipped
      */
     public void compareAtStart(Consumer<List<Long>> done) {
         hash(
@@ -122,7 +122,7 @@ public final class CorruptionMonitor {
             hash(
                     "periodic corruption check",
                     before -> ask(before.revision(), false, responses -> {
-                        // After the read index, no response can be ahead of this member.
+                        // After the read index, no healthy peer's response can have a higher revision than this member.
                         proposals.readIndex(
                                 ResponseCallback.ignore(),
                                 () -> hash("periodic corruption check", now -> compareHashes(before, now, responses)));

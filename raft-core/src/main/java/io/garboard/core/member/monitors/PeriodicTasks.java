@@ -43,7 +43,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Schedules a member's background work, such as lease expiry, auto-compaction, engine syncs and corruption checks.
+ * Schedules a member's background work, such as lease expiry, auto-compaction, backend fsyncs and corruption checks.
  * Confined to the scheduler, except for {@link #start}.
  */
 public final class PeriodicTasks {
@@ -81,7 +81,7 @@ public final class PeriodicTasks {
         this.compaction = compaction;
     }
 
-    /** Call it once the node runs. */
+    /** Schedules all tasks. Call after the Raft node has started. */
     public void start(
             MemberConfig config,
             AttributePublisher attributes,
@@ -138,7 +138,7 @@ public final class PeriodicTasks {
         }
     }
 
-    /** An operator may have restored a migration copy by accident, and must learn why leases do not expire. */
+    /** Warns at most once a minute that leases do not expire, in case a migration copy was restored by accident. */
     private void warnOfCopy() {
         long now = scheduler.nanoTime();
         if (!warnedOfCopy || now - warnedNanos > WARN_INTERVAL_NANOS) {
@@ -152,8 +152,8 @@ public final class PeriodicTasks {
     }
 
     /**
-     * Whether this is a migration copy, whose source expires the leases. Also true on a read error, so that none
-     * expires.
+     * Returns whether this cluster is the copy in a live migration, whose source cluster expires the leases. Also
+     * returns true on a read error, so that no lease expires by mistake.
      */
     private boolean isCopy() {
         RangeRequest request = RangeRequest.newBuilder().setKey(CopyMark.KEY).build();
@@ -171,7 +171,7 @@ public final class PeriodicTasks {
         }
     }
 
-    /** The WAL can be truncated only up to what is durable in the engine. A failed sync halts the member by itself. */
+    /** Fsyncs the backend, so that the WAL can be truncated. The storage itself halts the member if that fails. */
     private void sync() {
         if (storage.committed().index() > storage.durableIndex()) {
             var unused = storage.sync();

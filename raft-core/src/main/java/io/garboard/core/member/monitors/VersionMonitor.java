@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 /**
  * On the leader, decides the cluster version: the members' lowest major.minor, or the downgrade target just below it.
  * Also decides the highest {@link CommandFormat} that all members support. While a member does not respond, an existing
- * version is kept, and a cluster without one gets the minimum. Any thread.
+ * version is kept, and a cluster without one gets the minimum, unless it was just restored. Thread-safe.
  *
  * <p>Source: etcd's {@code server/etcdserver/version/monitor.go}.
  */
@@ -61,7 +61,7 @@ public final class VersionMonitor {
         this.timeoutMillis = timeoutMillis;
     }
 
-    /** Polls every member, and decides once all have responded or failed. */
+    /** On the leader, polls all members for their versions, and proposes any change to the cluster version. */
     public void check() {
         Leadership leadership = proposals.node().leadership();
         if (!leadership.isLeader() || isSettled()) {
@@ -86,14 +86,18 @@ public final class VersionMonitor {
     }
 
     /**
-     * Its state may have users, which no command of the first format can name, so waiting for the last member would refuse every write.
-     * One that then turns out to run an earlier release refuses to start, as it would if it were added later.
+     * Returns whether the cluster was restored and is still at the first command format. Its data may have auth
+     * enabled, and that format cannot carry a user, so all writes would fail while the leader waited for an absent
+     * member. If that member runs an earlier release, it refuses to start, as it would if it were added later.
      */
     private boolean isNewlyRestored() {
         return members.origin().restoreDigest() != 0 && members.commandFormat() == CommandFormat.FIRST;
     }
 
-    /** False during a downgrade to this member's own version, so that polling detects its completion. */
+    /**
+     * Returns whether the cluster version and command format need no more polling. False during a downgrade to this
+     * member's own version, so that polling detects its completion.
+     */
     private boolean isSettled() {
         String target = members.downgradeTarget();
         return members.clusterVersion().equals(target.isEmpty() ? EtcdVersion.CLUSTER : target)
@@ -136,14 +140,13 @@ public final class VersionMonitor {
                 .orElse(CommandFormat.FIRST);
     }
 
-    /** Proposes the version and format, unless they are already in effect. */
     private void proposeVersion(String version, int format, long term) {
         if (!version.equals(members.clusterVersion()) || format > members.commandFormat()) {
             ClusterVersion agreed = ClusterVersion.newBuilder()
                     .setVersion(version)
                     .setCommandFormat(format)
                     .build();
-            // Without a user: recording one requires the command format that is being agreed here.
+            // Propose without a user, since carrying one requires the command format that is being agreed here.
             proposals.proposeAnonymously(
                     RequestContext.INTERNAL,
                     Command.newBuilder()

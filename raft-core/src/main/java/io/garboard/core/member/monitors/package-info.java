@@ -1,4 +1,4 @@
-/** Periodic tasks, such as corruption checks and the cluster version. */
+/** A member's periodic tasks, such as checking for corruption and deciding the cluster version. */
 @NullMarked
 package io.garboard.core.member.monitors;
 

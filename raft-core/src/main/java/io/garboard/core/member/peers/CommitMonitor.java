@@ -19,14 +19,15 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Has a leader resign whose heartbeats arrive but whose entries do not, as when its links drop large packets. Followers that have
- * received the entries wait for their disks, and another leader would not help. Confined to the scheduler.
+ * Makes the leader resign if its heartbeats reach the followers but its entries do not, as when its links drop large
+ * packets. The leader stays if a follower has received the entries: then the disks are slow, and another leader would
+ * not help. Confined to the scheduler.
  */
 public final class CommitMonitor {
 
     private static final int PATIENCE_ELECTIONS = 5;
 
-    /** Longer than a slow link takes to report its progress. */
+    /** The shortest stall that triggers a poll. It is longer than a slow link takes to report its progress. */
     private static final long PATIENCE_MILLIS_MIN = 5_000;
 
     private final RaftNode node;
@@ -92,12 +93,15 @@ public final class CommitMonitor {
         });
     }
 
-    /** The voter that a quorum without this leader would elect, if none of them has received its entries; otherwise 0. */
+    /**
+     * Returns the voter that a quorum without this leader would elect, provided that no responding voter has received
+     * the leader's uncommitted entries. Otherwise returns 0.
+     */
     static long successor(Map<Long, PeerResponse> responses, int quorum, long term, long commitIndex) {
         List<Long> starved = responses.keySet().stream()
                 .filter(id -> {
                     LogPosition end = logEnd(responses, id);
-                    // An earlier release does not tell.
+                    // The index is 0 for an earlier release, which does not report the end of its log.
                     return end.index() > 0 && (end.term() < term || end.index() <= commitIndex);
                 })
                 .sorted(Comparator.<Long>comparingLong(

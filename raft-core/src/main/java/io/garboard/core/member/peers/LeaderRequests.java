@@ -22,7 +22,7 @@ import java.util.function.Function;
 
 /**
  * Routes requests to the leader, which may be this member. As in etcd, a request is retried until it gets a response,
- * times out or is cancelled, so it must be idempotent. Any thread.
+ * times out or is cancelled, so it must be idempotent. Thread-safe.
  */
 public final class LeaderRequests implements AutoCloseable {
 
@@ -75,7 +75,10 @@ public final class LeaderRequests implements AutoCloseable {
         }
     }
 
-    /** Repeats calls to an earlier leader, and overdue renewals: a lease would expire before these time out. */
+    /**
+     * Resends requests that went to a former leader, and lease renewals without a response for a second. Waiting for
+     * their timeout could let a lease expire.
+     */
     public void retryUnanswered() {
         if (!open.isEmpty()) {
             open.stream()
@@ -84,7 +87,7 @@ public final class LeaderRequests implements AutoCloseable {
         }
     }
 
-    /** A request in flight. Each try ends with exactly one call to one of its methods. */
+    /** A request in flight. Each try ends with exactly one call that completes, fails or retries the request. */
     public final class Attempt<T> implements PeerCallback, ResponseCallback<T> {
 
         private final RequestContext context;

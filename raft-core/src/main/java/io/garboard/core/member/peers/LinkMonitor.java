@@ -26,11 +26,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Moves the leadership around a broken link. A leader that does not hear a voter asks the others whom they reach, and prefers one
- * that reaches every voter it hears, and more. A leader with a slow disk asks too, and excludes successors that reach fewer. So
- * neither kind of move undoes the other.
+ * Moves the leadership to work around a broken link. If a voter is silent, the leader asks the other voters which
+ * members they reach, and prefers as leader one that reaches the silent voter and all responsive ones. A leader with a
+ * slow disk polls too, and excludes successors that reach fewer members. So transfers for a link and for a disk never
+ * undo each other.
  *
- * <p>{@link #check} is confined to the scheduler; {@link #answer} is for any thread.
+ * <p>{@link #check} is confined to the scheduler; {@link #answer} is thread-safe.
  */
 public final class LinkMonitor {
 
@@ -38,10 +39,10 @@ public final class LinkMonitor {
 
     public static final long CHECK_MILLIS = 200;
 
-    /** Longer than the transport waits between two attempts to connect. */
+    /** How long a link must stay broken before the leadership moves. Exceeds the transport's reconnect delay. */
     private static final long RECONNECT_MILLIS = 1_400;
 
-    /** Connections to a member that was down, or cut off from all, return one after the other. */
+    /** The longer wait for a member that was down or isolated, since its connections come back one by one. */
     private static final long RETURN_MILLIS = 15_000;
 
     private final RaftNode node;
@@ -50,10 +51,10 @@ public final class LinkMonitor {
     private final ClusterMembership members;
     private final Scheduler scheduler;
 
-    /** Since when each silent voter has been in reach of a possible leader. */
+    /** For each voter that this leader does not hear, the time since which a possible successor has reached it. */
     private final Map<Long, Long> reachedSinceNanos = new HashMap<>();
 
-    /** Silent voters that at some point no possible leader reached. */
+    /** The voters that this leader does not hear, and that at some point no other voter reached either. */
     private final Set<Long> wereDown = new HashSet<>();
 
     private final Set<Long> reported = new HashSet<>();
@@ -82,7 +83,7 @@ public final class LinkMonitor {
         reachedSinceNanos.keySet().retainAll(silent);
         wereDown.retainAll(silent);
         reported.retainAll(silent);
-        // A low threshold, so that the responses arrive before the core finds the disk slow.
+        // The threshold is low so that the poll completes before RaftCore declares the disk slow.
         boolean slowDisk = !heard.isEmpty() && 2 * node.fsyncMillis() >= config.heartbeatMillis();
         if (silent.isEmpty() && !slowDisk) {
             node.excludeSuccessors(List.of());
@@ -101,7 +102,10 @@ public final class LinkMonitor {
         }
     }
 
-    /** A member that did not respond is ignored: it is stalled, or its release lacks this request. */
+    /**
+     * Returns the responding members that do not reach all the other responders. A member that did not respond is
+     * ignored: it is stalled, or its release lacks this request.
+     */
     private static List<Long> reachingFewer(Map<Long, PeerResponse> responses) {
         return responses.entrySet().stream()
                 .filter(answer ->
@@ -123,7 +127,7 @@ public final class LinkMonitor {
             }
             isUp |= reached.contains(silentId);
         }
-        // A third member with a slow disk misses a poll now and then, which must not restart the wait.
+        // Restart the wait only if no voter reaches the silent one, not when a slow third member misses a poll.
         if (!isUp) {
             reachedSinceNanos.remove(silentId);
             wereDown.add(silentId);
@@ -168,7 +172,7 @@ public final class LinkMonitor {
                 });
     }
 
-    /** The members that this one has no connection to. Any thread. */
+    /** Returns the ids of the members to which this member has no connection. Thread-safe. */
     public List<Long> disconnected() {
         return members.members().stream()
                 .map(ClusterMember::id)
@@ -176,7 +180,7 @@ public final class LinkMonitor {
                 .toList();
     }
 
-    /** By member id. Any thread. */
+    /** Returns the connection error of each peer that has one, by member id. Thread-safe. */
     public Map<Long, LinkError> errors() {
         Map<Long, LinkError> errors = new HashMap<>();
         members.members()

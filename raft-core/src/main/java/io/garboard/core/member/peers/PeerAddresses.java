@@ -16,8 +16,7 @@ import java.util.stream.Stream;
 /**
  * Keeps the network's peer addresses in step with the applied membership. Initial peers stay reachable until the log
  * updates or removes them, because a joining member gets the log from members that its first entries do not list.
- *
- * <p>Any thread.
+ * Thread-safe.
  */
 public final class PeerAddresses {
 
@@ -65,14 +64,14 @@ public final class PeerAddresses {
         }
     }
 
-    /** Wrong URLs in the membership can only be corrected by a quorum, so the configured ones are tried after them. */
+    /** Returns the member's peer URLs, then its configured ones, since correcting wrong URLs needs a quorum. */
     private List<String> urlsOf(ClusterMember member) {
         return Stream.concat(member.peerUrls().stream(), configured.getOrDefault(member.name(), List.of()).stream())
                 .distinct()
                 .toList();
     }
 
-    /** Sets the peer URLs that this member's configuration has, by name. */
+    /** Sets the fallback peer URLs from this member's configuration, by member name. */
     public synchronized void configured(Map<String, List<String>> urls) {
         if (!urls.equals(configured)) {
             configured = urls;
@@ -93,7 +92,7 @@ public final class PeerAddresses {
         refresh();
     }
 
-    /** Members repeat their requests, so one beyond the limit is dropped. */
+    /** Records a request to join. Requests beyond the limit are dropped, since the waiting members retry. */
     public synchronized void joinRequested(List<String> peerUrls) {
         if (joinRequests.size() < UNKNOWN_PEERS_MAX) {
             joinRequests.add(peerUrls);

@@ -18,7 +18,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Sends one request to several members and collects their responses. Any thread. */
+/** Sends one request to several members and collects their responses. Thread-safe. */
 public final class PeerPoll {
 
     private static final long STATUS_MILLIS = 2_000;
@@ -32,7 +32,7 @@ public final class PeerPoll {
         this.done = done;
     }
 
-    /** Passes the successful responses to {@code done}, by member id, on any thread. */
+    /** Sends the request to each member. {@code done} gets the successful responses by member id, on any thread. */
     public static void ask(
             PeerNetwork network,
             List<ClusterMember> members,
@@ -59,7 +59,7 @@ public final class PeerPoll {
         }
     }
 
-    /** Gets the status of all members but {@code self}. The timeout is short because a user is waiting. */
+    /** Polls all members but {@code self} for their status. The timeout is short because a user is waiting. */
     public static void askForStatus(
             PeerNetwork network, List<ClusterMember> members, long self, Consumer<Map<Long, StatusResponse>> done) {
         List<ClusterMember> others =
@@ -74,7 +74,7 @@ public final class PeerPoll {
         });
     }
 
-    /** Gets the reports of all members but {@code self}, and adds {@code own}. */
+    /** Polls all members but {@code self} for their version and health, and adds {@code own} to the results. */
     public static void askForReports(
             PeerNetwork network,
             List<ClusterMember> members,

@@ -18,10 +18,10 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Asks every other member for its position, at startup. A majority would not do: the one that is left out may be the
+ * Asks every other member for its Raft position at startup. A majority is not enough: an omitted member may be the
  * candidate that this member voted for, or hold the only other copy of an entry.
  *
- * @param known the members as of {@code appliedIndex}; a peer that has applied more overrules them
+ * @param known the members as of {@code appliedIndex}; superseded by the list of a peer that has applied more
  */
 public record PeerPositionPoll(
         PeerDirectory directory, WalIdentity self, HistoryOrigin origin, List<ClusterMember> known, long appliedIndex)

@@ -9,7 +9,6 @@ import io.garboard.core.peer.wire.PeerResponse;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Encodes and decodes responses to peer requests. */
 public final class PeerResponses {
 
     private PeerResponses() {}
@@ -20,7 +19,7 @@ public final class PeerResponses {
                 .build();
     }
 
-    /** Null for an error that this release does not know. */
+    /** Decodes a peer's error. Returns null if this release does not know it. */
     static @Nullable EtcdError error(PeerError error) {
         for (EtcdError known : EtcdError.values()) {
             if (known.text().equals(error.getText())) {

@@ -24,7 +24,7 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks passwords and issues tokens. Any thread.
+ * Checks passwords and issues tokens. Thread-safe.
  *
  * <p>Source: {@code Authenticate} in etcd's {@code server/etcdserver/v3_server.go}.
  */
@@ -74,7 +74,7 @@ final class Authenticator {
 
     private void enqueue(AuthenticateRequest request, Login login) {
         Caller caller = login.context.caller();
-        // With the auth revision, so that a login after a password change never shares a check from before it.
+        // The key includes the auth revision, so a login after a password change never shares an earlier check.
         var batch = batches.add(caller, List.of(request, authorization.state().revision()), login);
         if (batch == null) {
             return;
@@ -104,7 +104,7 @@ final class Authenticator {
         byte[] hash = user != null && hasPassword ? user.getPassword().toByteArray() : dummyHash();
         boolean matches = config.passwords().matches(request.getPassword(), hash) && hasPassword;
         SignedTokens signer = config.signedTokens();
-        // Once for the batch: thousands of signatures would hold up other callers' logins.
+        // Sign once for the whole batch: thousands of signatures would hold up other callers' logins.
         String signed =
                 matches && signer != null ? signer.sign(new AuthInfo(request.getName(), state.revision())) : null;
         for (Login login : batch.finish()) {
@@ -132,8 +132,8 @@ final class Authenticator {
     }
 
     /**
-     * The password matched in {@code state}. It is checked again if the auth revision changes before the token is
-     * applied.
+     * Issues a token for a password that matched in {@code state}. Repeats the login if the auth revision changes
+     * before the token is applied.
      */
     private void issueSimpleToken(
             RequestContext context,

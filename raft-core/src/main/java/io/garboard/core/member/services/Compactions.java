@@ -25,18 +25,18 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Proposes a compaction once the member that writes the backups has saved the revisions that it removes. The wait ends before
- * the caller's deadline: a gap in the backups is better than a full quota. Thread-safe.
+ * Delays a compaction until the backup writer has saved the revisions that it would remove, then proposes it. The wait
+ * ends before the caller's deadline: a gap in the backups is better than a full quota. Thread-safe.
  */
 public final class Compactions {
 
-    /** For a writer that is slow to read its changes. */
+    /** The longest that a compaction waits for the backup writer to read the unsaved revisions. */
     private static final long WAIT_MILLIS_MAX = 30_000;
 
-    /** Of the caller's time, left for the compaction itself. */
+    /** The part of the caller's timeout that is reserved for the compaction itself. */
     private static final long RESERVE_MILLIS = 2_000;
 
-    /** Of that time, for a store that may be down. */
+    /** The longest that a compaction waits for the backup store, which may be down. */
     private static final long STORE_MILLIS = 1_000;
 
     private static final long POLL_MILLIS = 20;
@@ -47,7 +47,7 @@ public final class Compactions {
     private final Scheduler scheduler;
     private final long self;
 
-    /** Null without backups. */
+    /** The changes that are not backed up yet; null if automatic backups are off. */
     private volatile @Nullable PendingChanges pending;
 
     Compactions(Proposals proposals, MemberState state, PeerNetwork network, Scheduler scheduler, long self) {
@@ -72,8 +72,8 @@ public final class Compactions {
         }
         long timeoutMillis = context.timeoutNanos() / 1_000_000;
         long waitMillis = Math.min(WAIT_MILLIS_MAX, Math.max(timeoutMillis / 2, timeoutMillis - RESERVE_MILLIS));
-        // This waits for a leader, and so for a writer. It also tells a future revision from one that this member
-        // lacks.
+        // The read index waits for a leader, and so for a backup writer. It also brings this member up to date, so a
+        // revision above the current one is really in the future.
         proposals.node().readIndex(new Node.ReadIndexCallback() {
             @Override
             public void readable() {
@@ -88,7 +88,7 @@ public final class Compactions {
         });
     }
 
-    /** Runs {@code next} once, when the writer has responded or all have. */
+    /** Asks all members to back up to the revision. Runs {@code next} once the writer, or all, have responded. */
     private void askAll(long revision, long waitMillis, Runnable next) {
         List<Long> others = state.members().members().stream()
                 .map(ClusterMember::id)
@@ -120,7 +120,7 @@ public final class Compactions {
         }
     }
 
-    /** Has this member save the changes up to a revision, and then tells whether it writes the backups. */
+    /** Backs up the changes up to {@code revision} if this member is the backup writer, then reports whether it is. */
     public void save(long revision, Consumer<Boolean> isWriter) {
         save(revision, WAIT_MILLIS_MAX, isWriter);
     }

@@ -16,7 +16,7 @@ import java.util.function.Supplier;
 
 /**
  * Validates, enables and cancels a downgrade to the previous minor version. {@code VersionMonitor} then changes the
- * cluster version; the members keep running unchanged. Any thread.
+ * cluster version; the members keep running unchanged. Thread-safe.
  *
  * <p>Source: etcd's {@code server/etcdserver/v3_server.go} and {@code server/etcdserver/version/manager.go}.
  */
@@ -61,7 +61,7 @@ final class Downgrades {
         }
     }
 
-    /** Succeeds if there is nothing to cancel: etcd only logs that error. */
+    /** Cancels the downgrade. Also succeeds if there is none, since etcd only logs that error. */
     private void cancel(RequestContext context, ResponseCallback<DowngradeResponse> callback) {
         if (members.downgradeTarget().isEmpty()) {
             callback.succeed(response());

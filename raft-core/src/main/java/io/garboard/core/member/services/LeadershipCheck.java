@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Otherwise no check is needed: a partitioned leader steps down within an election timeout, and a new leader extends
  * every lease by that much. Like etcd's {@code ensureLeadership} (server/etcdserver/v3_server.go), which checks when
- * the last tick is three heartbeats old, except that a pause counts here even after it has ended. Any thread.
+ * the last tick is three heartbeats old, except that a pause counts here even after it has ended. Thread-safe.
  */
 final class LeadershipCheck {
 

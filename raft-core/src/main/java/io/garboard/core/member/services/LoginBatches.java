@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LoginBatches<T> {
 
-    /** Bounds the logins that wait in a batch behind its first, over all connections. */
+    /** Limits the logins that have joined an existing batch and still wait, across all connections. */
     static final int JOINED_MAX = 4_096;
 
     final class Batch {
@@ -30,14 +30,14 @@ final class LoginBatches<T> {
             this.credentials = credentials;
         }
 
-        /** Finishes the batch if all its logins match. Otherwise it stays open, and the result is empty. */
+        /** Closes the batch and returns its logins if all satisfy the condition. Otherwise returns an empty list. */
         List<T> finishIfAll(Predicate<T> condition) {
             synchronized (LoginBatches.this) {
                 return logins.stream().allMatch(condition) ? finish() : List.of();
             }
         }
 
-        /** Closes the batch to further logins, and returns those that it has. Called once. */
+        /** Closes the batch to further logins, and returns its logins. Call once. */
         List<T> finish() {
             synchronized (LoginBatches.this) {
                 newest.remove(caller, this);

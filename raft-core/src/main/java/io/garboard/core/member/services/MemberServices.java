@@ -94,7 +94,7 @@ public final class MemberServices {
         return links;
     }
 
-    /** On the scheduler. */
+    /** Checks for broken links and stalled commits, and retries overdue leader requests. Call on the scheduler. */
     public void checkPeers() {
         links.check();
         commits.check();
@@ -146,7 +146,7 @@ public final class MemberServices {
         leaderRequests.close();
     }
 
-    /** The second phase, after the apply loop has stopped. No thread reads once it returns. */
+    /** The second phase of shutdown: stops all threads that read the backend. Call after the apply loop stops. */
     public void close() {
         reads.close();
         passwords.close();

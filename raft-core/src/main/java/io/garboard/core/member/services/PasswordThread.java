@@ -9,12 +9,13 @@ import io.garboard.core.task.Worker;
 import java.util.concurrent.RejectedExecutionException;
 
 /**
- * Hashes and checks passwords, at about 100 ms each, on one background thread that serves callers round-robin. That bounds the
- * rate of guesses. Failures cause no backoff, since clients with the right password may share their address. Any thread.
+ * Hashes and checks passwords, at about 100 ms each, on one background thread that serves callers round-robin. That
+ * bounds the rate of guesses. Failures cause no backoff, since legitimate clients may share an attacker's address.
+ * Thread-safe.
  */
 final class PasswordThread implements AutoCloseable {
 
-    /** Invariant: the worker gets one task for each of these. */
+    /** A queued password operation. Invariant: the worker gets one task for each queued operation. */
     private record Waiting(Runnable run, ResponseCallback<?> callback) {}
 
     private static final int QUEUED_MAX = 1_024;

@@ -3,12 +3,12 @@ package io.garboard.core.member.services;
 import com.google.protobuf.ByteString;
 import io.garboard.etcd.auth.Permission;
 
-/** The key ranges of permissions, as in etcd 3.7's {@code server/auth}. */
+/** Validates the key ranges of permissions, as etcd 3.7's {@code server/auth} does. */
 final class PermissionRanges {
 
     private static final ByteString NO_END = ByteString.copyFrom(new byte[1]);
 
-    /** What the root role shows, whatever was granted to it. */
+    /** The permission that RoleGet reports for the root role, regardless of what was granted to it. */
     static final Permission EVERYTHING = Permission.newBuilder()
             .setPermType(Permission.Type.READWRITE)
             .setRangeEnd(NO_END)

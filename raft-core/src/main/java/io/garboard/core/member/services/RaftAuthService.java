@@ -63,8 +63,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes go through the log, with passwords replaced by their hashes. Reads are served locally after a read index. Any
- * thread.
+ * The Auth service. Changes go through the log, with passwords replaced by their hashes. Reads are served locally after
+ * a read index. Thread-safe.
  *
  * <p>Source: etcd's {@code server/etcdserver/v3_server.go}.
  */
@@ -109,7 +109,7 @@ final class RaftAuthService implements AuthService {
 
                     @Override
                     public void fail(EtcdError error) {
-                        // The request's handler reports its own error.
+                        // Continue anyway: the request's handler reports its own error.
                         next.run();
                     }
                 },
@@ -142,7 +142,7 @@ final class RaftAuthService implements AuthService {
         authenticator.authenticate(context, request, callback);
     }
 
-    /** Requires an administrator, unless {@code isOwn} accepts the caller. */
+    /** Reads users or roles linearizably. Requires the root role, unless {@code isOwn} accepts the caller. */
     private <T> void read(
             RequestContext context,
             Predicate<CallerRights> isOwn,
@@ -397,7 +397,7 @@ final class RaftAuthService implements AuthService {
             RequestContext context,
             AuthRoleGrantPermissionRequest request,
             ResponseCallback<AuthRoleGrantPermissionResponse> callback) {
-        // Not at apply: older members, and entries in the WAL, must keep their outcome.
+        // Validate before proposing: a check at apply would disagree with older members and existing WAL entries.
         if (request.hasPerm() && !PermissionRanges.isValid(request.getPerm())) {
             proposals.readIndex(
                     callback,

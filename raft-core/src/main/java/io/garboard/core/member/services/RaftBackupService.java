@@ -17,7 +17,6 @@ import io.garboard.core.service.ResponseCallback;
 import io.garboard.core.service.SnapshotStream;
 import io.garboard.etcd.rpc.HashKVResponse;
 
-/** Exposes this member's state for backups. */
 final class RaftBackupService implements BackupService {
 
     private final Proposals proposals;

@@ -43,13 +43,13 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lists the applied membership, and proposes changes to it after the same checks as etcd. Any thread.
+ * Lists the applied membership, and proposes changes to it after the same checks as etcd. Thread-safe.
  *
  * <p>Source: etcd's {@code server/etcdserver/server.go}.
  */
 public final class RaftClusterService implements ClusterService {
 
-    /** How much of the leader's log a learner must have to become a voter. */
+    /** The fraction of the leader's log that a learner must have to be promoted. */
     private static final double READY = 0.9;
 
     /** Promotion errors from the leader that are not retried. */
@@ -163,7 +163,7 @@ public final class RaftClusterService implements ClusterService {
         return MembershipChange.newBuilder().setKind(kind).setMemberId(memberId);
     }
 
-    /** The outcome is the list of members after the change. */
+    /** Proposes the change, unless it is refused or not permitted. The callback receives the resulting members. */
     private void propose(
             RequestContext context,
             @Nullable EtcdError refusal,
@@ -179,7 +179,7 @@ public final class RaftClusterService implements ClusterService {
         }
     }
 
-    /** Forwarded to the leader, which alone tracks the learner's progress. */
+    /** Forwards the promotion to the leader, which alone tracks the learner's progress. */
     @Override
     public void memberPromote(
             RequestContext context, MemberPromoteRequest request, ResponseCallback<MemberPromoteResponse> callback) {
@@ -257,7 +257,7 @@ public final class RaftClusterService implements ClusterService {
     }
 
     /**
-     * Counts the learner promotions that this member decided as leader, not those it forwarded. Any thread.
+     * Counts the learner promotions that this member decided as leader, not those it forwarded. Thread-safe.
      *
      * <p>Source: {@code PromoteMember} in etcd's {@code server/etcdserver/server.go}.
      */
@@ -285,7 +285,7 @@ public final class RaftClusterService implements ClusterService {
             };
         }
 
-        /** etcd's text inside the server, which for two errors is not the one that clients get. */
+        /** Returns the metric label: etcd's internal error text, which for two errors differs from what clients get. */
         private static String reason(EtcdError error) {
             return switch (error) {
                 case MEMBER_NOT_FOUND -> "membership: ID not found";
@@ -298,7 +298,7 @@ public final class RaftClusterService implements ClusterService {
             return succeeded.sum();
         }
 
-        /** By reason, only those that have occurred. */
+        /** Returns the number of failed promotions for each reason that has occurred. */
         public Map<String, Long> failed() {
             Map<String, Long> counts = new TreeMap<>();
             failed.forEach((reason, count) -> counts.put(reason, count.sum()));

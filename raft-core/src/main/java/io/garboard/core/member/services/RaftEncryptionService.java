@@ -33,7 +33,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The core's part of encryption: proposes state changes, scans local rows and polls the peers' status. Any thread. */
+/** The Raft side of encryption: proposes state changes, scans local rows and polls the peers. Thread-safe. */
 public final class RaftEncryptionService implements EncryptionService {
 
     private static final long POLL_TIMEOUT_MILLIS = 2_000;
@@ -66,7 +66,7 @@ public final class RaftEncryptionService implements EncryptionService {
         state.store().plainRows(this::clearOnly);
     }
 
-    /** The default decryptor: a store with encrypted rows cannot be hashed until the real one is set. */
+    /** The placeholder decryptor. Fails if rows may be encrypted, so hashing them fails until the real one is set. */
     private byte[] clearOnly(byte[] row) throws UnreadableRowException {
         EncryptionState now = state();
         if (now.getSecretPrefixesCount() + now.getFormerPrefixesCount() > 0) {
@@ -159,7 +159,7 @@ public final class RaftEncryptionService implements EncryptionService {
                 member, false, response != null && response.hasEncryption() ? response.getEncryption() : null);
     }
 
-    /** Null during startup, until {@link #describe} is called. */
+    /** Returns this member's encryption status, or null during startup, until {@link #describe} is called. */
     public @Nullable PeerEncryptionResponse ownAnswer() {
         Supplier<PeerEncryptionResponse> own = ownStatus;
         if (own == null) {
@@ -174,8 +174,8 @@ public final class RaftEncryptionService implements EncryptionService {
     }
 
     /**
-     * The last index that neither the WAL nor an outgoing snapshot needs. A snapshot at index i counts as a log that
-     * starts at i + 1.
+     * Returns the highest log index that is in neither the WAL nor the range that an outgoing snapshot still needs. A
+     * snapshot at index i counts as a log that starts at i + 1.
      */
     private long forgottenIndex() {
         return Math.min(

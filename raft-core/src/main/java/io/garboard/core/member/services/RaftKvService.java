@@ -77,7 +77,7 @@ final class RaftKvService implements KvService {
         }
     }
 
-    /** A response with few rows skips the buffer, unless they turn out to be large. */
+    /** Reads a range locally. A range with few rows bypasses {@code buffer}, unless they turn out to be large. */
     private void readRange(
             RequestContext context,
             RangeRequest request,

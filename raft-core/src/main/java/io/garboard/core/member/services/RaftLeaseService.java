@@ -40,8 +40,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Grants and revocations go through the log. Renewals and TTL requests go to the leader, whose lessor alone tracks
- * expiry. Any thread.
+ * The Lease service. Grants and revocations go through the log. Renewals and TTL requests go to the leader, whose
+ * lessor alone tracks expiry. Thread-safe.
  */
 public final class RaftLeaseService implements LeaseService {
 
@@ -117,7 +117,7 @@ public final class RaftLeaseService implements LeaseService {
                 callback.map(ttlSeconds -> response.setTTL(ttlSeconds).build()));
     }
 
-    /** Renewing keeps the lease's keys alive, so it takes the right to write them. */
+    /** Returns the check for a renewal, which needs write permission on the lease's keys, as it keeps them alive. */
     private static Authorization.Check renewal(long leaseId) {
         return rights -> {
             EtcdError refusal = rights.anybody();
@@ -144,7 +144,7 @@ public final class RaftLeaseService implements LeaseService {
 
     private void finish(long leaseId, Renewal renewal, ResponseCallback<Long> callback, Runnable notPrimary) {
         switch (renewal.status()) {
-            // Checked after the renewal, to detect a pause before or during it.
+            // Confirm the leadership after the renewal, to detect a process pause before or during it.
             case RENEWED -> leadershipCheck.ensure(callback, () -> respond(leaseId, renewal, callback), notPrimary);
             case NOT_FOUND -> respond(leaseId, renewal, callback);
             case NOT_PRIMARY -> notPrimary.run();
@@ -223,7 +223,7 @@ public final class RaftLeaseService implements LeaseService {
             PeerLeaseTimeToLiveRequest peerRequest,
             ResponseCallback<PeerLeaseTimeToLiveResponse> callback) {
         proposals.readIndex(callback, () -> {
-            // A lease may have a million keys.
+            // A lease may have a million keys, so wait until the connection has room for a large response.
             if (!context.room().isFree(peerRequest.getKeys(), () -> timeToLive(context, peerRequest, callback))) {
                 return;
             }

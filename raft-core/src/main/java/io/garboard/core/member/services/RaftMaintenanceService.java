@@ -51,7 +51,6 @@ import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/** The Maintenance service of the local member. */
 public final class RaftMaintenanceService implements MaintenanceService {
 
     private final Proposals proposals;
@@ -64,7 +63,7 @@ public final class RaftMaintenanceService implements MaintenanceService {
     private final long quotaBytes;
     private final Authorization authorization;
     private final Downgrades downgrades;
-    /** Asks the other members. */
+    /** Polls the other members for their status, and passes the results to the given callback. */
     private final Consumer<Consumer<Map<Long, StatusResponse>>> otherStatuses;
 
     RaftMaintenanceService(
@@ -159,7 +158,7 @@ public final class RaftMaintenanceService implements MaintenanceService {
         });
     }
 
-    /** As etcd prints an alarm, trailing blank included: tools compare it. */
+    /** Formats an alarm exactly as etcd does, including the trailing space, because tools compare the text. */
     private static String describe(AlarmMember alarm) {
         return "memberID:" + Long.toUnsignedString(alarm.getMemberID()) + " alarm:" + alarm.getAlarm() + " ";
     }
@@ -210,13 +209,13 @@ public final class RaftMaintenanceService implements MaintenanceService {
         });
     }
 
-    /** CRC32C over each table's name and rows. For tests; members may differ in it. */
+    /** Returns the CRC32C of the tables' names and rows. Meant for tests: it may differ between healthy members. */
     private int tableHash() throws StorageException {
         CRC32C crc = new CRC32C();
         try (RowReader reader = storage.read()) {
             for (Table table : Tables.ALL) {
                 if (table.equals(Tables.META)) {
-                    // Changes with every entry of the log, and says nothing about the state.
+                    // The meta table changes with every log entry, even if the data does not.
                     continue;
                 }
                 crc.update(table.name().getBytes(StandardCharsets.US_ASCII));
@@ -231,16 +230,12 @@ public final class RaftMaintenanceService implements MaintenanceService {
         return (int) crc.getValue();
     }
 
-    /**
-     * Hashes this member's key space, to be compared with another's.
-     *
-     * @param revision 0 for the current one
-     */
+    /** Hashes the key space at {@code revision} (0 for the current one), for comparison with other members. */
     public void comparableHash(long revision, ResponseCallback<KvHash> callback) {
         reads.read(RequestContext.INTERNAL, true, budget -> store.comparableHash(revision), callback);
     }
 
-    /** Of the latest compactions, newest first. */
+    /** Returns the hashes that the latest compactions computed, newest first. */
     public List<KvHash> compactionHashes() {
         return store.compactionHashes();
     }

@@ -20,9 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs short reads inline unless they tend to wait for the disk, and long ones on a pool that serves callers round-robin. A full queue rejects a read with
- * {@code too many requests}. A client with too many unsent responses waits until there is
- * {@link io.garboard.core.service.AnswerRoom room}. Any thread.
+ * Runs short reads inline unless they tend to wait for the disk, and long ones on a pool that serves callers
+ * round-robin. A full queue rejects a read with {@code too many requests}. A client with too many unsent responses
+ * waits until there is {@link io.garboard.core.service.AnswerRoom room}. Thread-safe.
  */
 final class ReadThreads implements AutoCloseable {
 
@@ -55,7 +55,7 @@ final class ReadThreads implements AutoCloseable {
     private final LongSupplier nanoClock;
     private final Worker shortReads;
 
-    /** Among the recent short reads, in 1024ths. Threads may lose each other's updates. */
+    /** The moving share of short reads that were slow, in 1024ths. Concurrent updates may be lost. */
     private volatile int slowShare;
 
     ReadThreads(
@@ -70,7 +70,7 @@ final class ReadThreads implements AutoCloseable {
     /**
      * Runs a read once there is room for its response, unless the request is cancelled first.
      *
-     * @param isLong whether it would block an event loop or a core loop for too long
+     * @param isLong whether the read would block an event loop, or the Raft or apply loop, for too long
      */
     <T> void read(RequestContext context, boolean isLong, Read<T> read, ResponseCallback<T> callback) {
         if (isLong) {
@@ -78,7 +78,7 @@ final class ReadThreads implements AutoCloseable {
         } else if (context.isInternal()) {
             callback.runOrFail(() -> readNow(context, false, read, callback));
         } else if (slowShare <= SLOW_SHARE_MAX) {
-            // A read index completes on the apply loop.
+            // Switch to the caller's thread, since a read index completes on the apply loop.
             callback.execute(() -> readNow(context, false, read, callback));
         } else {
             try {
@@ -146,13 +146,13 @@ final class ReadThreads implements AutoCloseable {
         } catch (StorageException e) {
             failed(e, callback);
         } catch (OutOfMemoryError e) {
-            // The response's off-heap buffer. A read changes nothing, and failing it frees that memory.
+            // The response's off-heap buffer ran out. Failing a read is safe, and frees that memory.
             LOG.warn("refused a read: {}; page the list, or raise the memory limit", e.getMessage());
             callback.fail(EtcdError.ANSWER_TOO_LARGE);
         } finally {
             Runnable release = budget.end();
             if (release != null) {
-                // Queued after the response, which holds the memory until it is encoded.
+                // Queue the release behind the response, which holds the memory until it is encoded.
                 callback.execute(release);
             }
         }

@@ -11,8 +11,8 @@ import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code --strict-reconfig-check}: refuses what would cost the cluster its quorum, as far as this member can see. Any
- * thread.
+ * Implements {@code --strict-reconfig-check}: refuses a membership change that would cost the cluster its quorum,
+ * judging by this member's view. Thread-safe.
  *
  * <p>Source: etcd's {@code server/etcdserver/server.go}.
  */
@@ -69,7 +69,7 @@ final class ReconfigurationChecks {
             return EtcdError.NOT_ENOUGH_STARTED_MEMBERS;
         }
         if (removedId != memberId && activeSinceNanos.applyAsLong(removedId) == 0) {
-            // It is down, so the active quorum does not depend on it.
+            // The member to remove is down, so the active quorum does not depend on it.
             return null;
         }
         return healthy(voters) - 1 < 1 + (voters.size() - 1) / 2 ? EtcdError.UNHEALTHY : null;

@@ -7,7 +7,10 @@ import io.garboard.core.storage.BufferedStorage;
 import io.garboard.core.storage.UncheckedBackendFailure;
 import io.garboard.spi.storage.StorageException;
 
-/** Defragments when the {@link DefragPolicy} says so and it is this member's turn. Confined to the scheduler. */
+/**
+ * Defragments when the {@link DefragPolicy} calls for it and no other member is defragmenting. Confined to the
+ * scheduler.
+ */
 final class AutoDefrag {
 
     private final BufferedStorage storage;
@@ -30,7 +33,7 @@ final class AutoDefrag {
             action = policy.observe(scheduler.nanoTime(), storage.size(), storage.usedBytes());
         } catch (StorageException e) {
             UncheckedBackendFailure.rethrow(e);
-            // The next commit reports an engine that has failed.
+            // The next commit reports the backend's failure.
             return;
         }
         if (action != DefragPolicy.Action.NONE) {
@@ -38,7 +41,7 @@ final class AutoDefrag {
         }
     }
 
-    /** On any thread. */
+    /** Starts the defragmentation. Thread-safe. */
     private void start(DefragPolicy.Action action) {
         scheduler.after(0, () -> policy.started(scheduler.nanoTime(), action));
         if (action == DefragPolicy.Action.REWRITE) {

@@ -21,21 +21,30 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Keeps one budget's offenders current, and logs them. Any thread, except {@link #tick}. */
+/**
+ * Tracks and logs the offenders of a quota or the memory limit: the resources whose growth has filled it. A
+ * <em>review</em> recomputes them on a worker thread. Thread-safe, except {@link #tick}.
+ */
 final class BudgetMonitor {
 
     private static final Logger LOG = LoggerFactory.getLogger(BudgetMonitor.class);
 
     private static final long RELEASE_TICKS = 10_000 / MemberSpace.TICK_MILLIS;
 
-    /** What differs between the budgets. By default the offenders are this member's alone. */
+    /**
+     * The behaviour specific to one quota or limit. By default, its offenders (the resources whose growth has filled
+     * it) are local to this member, and are not replicated.
+     */
     interface Meter {
         long usedBytes();
 
-        /** What to raise, for the log. */
+        /** Returns the setting that log messages advise the operator to raise. */
         String remedy();
 
-        /** What others take of the room below the ceilings. */
+        /**
+         * Returns the memory held for clients. It is added to the used bytes when checking the ceilings, the levels
+         * above the limit at which even the writes of Kubernetes stop.
+         */
         default long borrowedBytes() {
             return 0;
         }
@@ -64,7 +73,7 @@ final class BudgetMonitor {
 
     private volatile Review last;
 
-    // Confined to the reviews.
+    // Accessed only by runReview, whose runs never overlap.
     private GrowthTracker growth;
     private int snapshots;
 
@@ -100,13 +109,13 @@ final class BudgetMonitor {
         return last.garbageBytes();
     }
 
-    /** How much may be written until the next review; 0 if that is due. */
+    /** Returns how many bytes may be written before the usage must be reviewed again; 0 if a review is due. */
     long bytesUntilReview(long usedBytes) {
         Review now = last;
         return now.isDue(usedBytes, meter.isExceeded(usedBytes, limits)) ? 0 : now.nextBytes() - usedBytes;
     }
 
-    /** Null unless it is exceeded. */
+    /** Returns the budget's state after a write of {@code costBytes}, or null if the budget is not exceeded now. */
     @Nullable
     Budget exceeded(long usedBytes, long costBytes) {
         Review now = last;
@@ -128,7 +137,7 @@ final class BudgetMonitor {
 
     private void runReview(ResponseCallback<ResponseHeader> done) {
         if (snapshots != state.store().replacements()) {
-            // The jump to a snapshot's state is nobody's growth.
+            // The size change from installing a snapshot must not count as any resource's growth.
             snapshots = state.store().replacements();
             growth = new GrowthTracker(limits, false, this::sample);
         }
@@ -156,11 +165,11 @@ final class BudgetMonitor {
         return usage;
     }
 
-    /** On the scheduler. */
+    /** Starts a usage review if one is due, and logs new write refusals. Call on the scheduler. */
     void tick() {
         long usedBytes = usedBytes();
         boolean isDue = bytesUntilReview(usedBytes) == 0;
-        // Deletions can end an offence without lowering the use.
+        // Review periodically too: deletions can unblock a resource's writes without lowering the used bytes.
         boolean mayRelease =
                 ++ticks % RELEASE_TICKS == 0 && !meter.offenders(last).isEmpty();
         if (isDue || mayRelease || last.isStale(usedBytes, state.store().finishedCompactRevision(), nowNanos())) {

@@ -17,7 +17,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** A member's budgets: the quota, its heap, and the cluster's prefix quotas. Any thread, except {@link #tick}. */
+/** Monitors a member's storage quota, memory limit and prefix quotas. Thread-safe, except {@link #tick}. */
 public final class Budgets {
 
     private record LocalMeter(LongSupplier used, LongSupplier borrowed, Supplier<String> setting)
@@ -96,21 +96,21 @@ public final class Budgets {
         return Stream.concat(Stream.of(storage, heap), prefixes().stream());
     }
 
-    /** On the scheduler. */
+    /** Call on the scheduler thread. */
     void tick() {
         all().forEach(BudgetMonitor::tick);
     }
 
     public List<WriteRefusal> refusals() {
         QuotaAlarm alarm = state.quotas().alarm();
-        // A member of an earlier release may have proposed these.
+        // The alarm may carry restrictions that a member of an earlier release proposed.
         Stream<WriteRefusal> restricted = (alarm == null ? List.<Restriction>of() : alarm.getRestrictionsList())
                 .stream().map(each -> new WriteRefusal(Cause.QUOTA, "", each.getResource(), "", "", each.getUpdates()));
         return Stream.concat(restricted, all().flatMap(budget -> budget.refusals().stream()))
                 .toList();
     }
 
-    /** What a compaction of all history would free of the quota, at the last review. */
+    /** Returns the bytes of the quota that compacting all history would free, as last measured. */
     public long historyBytes() {
         return storage.garbageBytes();
     }

@@ -14,7 +14,7 @@ import java.util.function.Supplier;
 
 /**
  * Lets members defragment one at a time. A member announces its intent before it polls the others, so of two that poll
- * at once, at least one sees the other and backs off. Unreachable members are ignored. Any thread.
+ * at once, at least one sees the other and backs off. Unreachable members are ignored. Thread-safe.
  */
 public final class DefragTurns {
 
@@ -47,12 +47,12 @@ public final class DefragTurns {
         this.notBeforeNanos = nanoClock.getAsLong();
     }
 
-    /** Reported to peers that poll this member. */
+    /** Returns whether this member is defragmenting or intends to. Peers poll this value. */
     public boolean isBusy() {
         return claimed.get() || defragmenting.getAsBoolean();
     }
 
-    /** Runs {@code start} unless some member is busy. {@code defragmenting} must be true by the time it returns. */
+    /** Runs {@code start} unless a member is busy. {@code start} must make {@code defragmenting} return true. */
     void tryStart(Runnable start) {
         if (nanoClock.getAsLong() - notBeforeNanos < 0
                 || defragmenting.getAsBoolean()

@@ -14,7 +14,7 @@ import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs defragmentations in the background, one at a time; a few more may wait. Any thread. */
+/** Runs defragmentations in the background, one at a time, from a bounded queue. Thread-safe. */
 public final class Defragmenter implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(Defragmenter.class);
@@ -25,7 +25,7 @@ public final class Defragmenter implements AutoCloseable {
 
     private final BufferedStorage storage;
     private final Worker worker;
-    /** Running or waiting. */
+    /** The number of running and queued jobs. */
     private final AtomicInteger jobs = new AtomicInteger();
 
     private volatile boolean stopping;
@@ -39,12 +39,12 @@ public final class Defragmenter implements AutoCloseable {
         boolean run() throws StorageException;
     }
 
-    /** Rewrites the engine. Succeeds with false if the engine can only reclaim space, so that old values may remain. */
+    /** Rewrites the backend. The result is false if it can only reclaim space, so that old values may remain. */
     void rewrite(ResponseCallback<Boolean> callback) {
         submit(callback, false, this::rewriteOrReclaim);
     }
 
-    /** As {@link #rewrite}, for a client request. On a full disk it falls back to reclaiming space in place. */
+    /** Rewrites the backend for a client request. On a full disk, falls back to reclaiming space in place. */
     public void defragment(ResponseCallback<Boolean> callback) {
         submit(callback, true, () -> {
             try {
@@ -68,7 +68,7 @@ public final class Defragmenter implements AutoCloseable {
         return rewritten;
     }
 
-    /** Reclaims space in place, as far and as fast as the engine chooses. Yields to any job queued meanwhile. */
+    /** Reclaims space in place, as far and as fast as the backend chooses. Stops if another job is queued. */
     void reclaim(ResponseCallback<Boolean> callback) {
         submit(callback, false, () -> {
             reclaimAll(() -> stopping || jobs.get() > 1);
@@ -82,7 +82,7 @@ public final class Defragmenter implements AutoCloseable {
 
     private void reclaimAll(BooleanSupplier cancelled) throws StorageException {
         while (!cancelled.getAsBoolean() && storage.reclaimSpace(STEP_BYTES, cancelled) > 0) {
-            // The engine decides when it is done.
+            // Repeat until the backend frees nothing more.
         }
     }
 

@@ -53,7 +53,7 @@ public final class MemberSpace implements AutoCloseable {
                 config.space().autoDefrag() ? new AutoDefrag(state.storage(), defragmenter, turns, scheduler) : null;
     }
 
-    /** On the scheduler. */
+    /** Runs each component's periodic work. Call on the scheduler. */
     public void tick() {
         quota.tick();
         budgets.tick();

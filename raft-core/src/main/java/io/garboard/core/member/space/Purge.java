@@ -16,8 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Erases from this member's WAL and engine what a change of encryption has replaced: plaintext, old ciphertext and old wrapped
- * keys. A marker file records the purged state version and its log index, so a purge that was interrupted is repeated.
+ * Erases from this member's WAL and backend the data that an encryption change has replaced: plaintext, old ciphertext
+ * and old wrapped keys. A marker file records the purged state version and its log index, so an interrupted purge is
+ * repeated.
  */
 public final class Purge {
 
@@ -25,7 +26,7 @@ public final class Purge {
 
     private static final long RETRY_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    /** The entries up to {@code index} include the one that made {@code version}. */
+    /** An encryption state version to purge up to, and a log index at or after the entry that created it. */
     private record Target(long version, long index) {}
 
     private final MemberState state;
@@ -43,9 +44,9 @@ public final class Purge {
     // The fields below are confined to the scheduler.
 
     private Target target;
-    /** The compacted revision when the target was set. */
+    /** The store's compacted revision when the current purge began. */
     private long compactRevision;
-    /** The commit index when that compaction was seen finished; -1 before. */
+    /** The commit index when the compaction to {@link #compactRevision} was first seen finished; -1 until then. */
     private long compactedAtIndex = -1;
 
     private CompletableFuture<?> sync = CompletableFuture.completedFuture(null);
@@ -73,24 +74,24 @@ public final class Purge {
         return newest;
     }
 
-    /** The encryption state version up to which nothing replaced remains. Any thread. */
+    /** Returns the encryption state version up to which all replaced data has been erased. Thread-safe. */
     public long purgedVersion() {
         return purgedVersion;
     }
 
-    /** Whether the engine cannot erase old values. Any thread. */
+    /** Returns whether the backend has proved unable to erase old values. Thread-safe. */
     public boolean isUnsupported() {
         return unsupported;
     }
 
-    /** On the scheduler. */
+    /** Takes the next step of a pending purge. Call on the scheduler. */
     void tick() {
         EncryptionState encryption = state.encryption().state();
         boolean settled =
                 !encryption.hasReencryption() || encryption.getReencryption().getComplete();
         if (settled && encryption.getVersion() > target.version) {
             if (encryption.getVersion() <= 2 && encryption.getReencryption().getEndRevision() <= 1) {
-                // Encrypted from its first write on.
+                // The store has been encrypted since its first write, so there is nothing to purge.
                 purgedVersion = encryption.getVersion();
                 return;
             }
@@ -109,7 +110,7 @@ public final class Purge {
         } else if (rewritten.equals(due)) {
             purgedVersion = unsupported ? 0 : due.version;
         } else if (nanoClock.getAsLong() - notBeforeNanos >= 0 && isCompacted()) {
-            // The WAL is truncated only up to the engine's durable index, so the engine has every rewritten row.
+            // The WAL is truncated only up to the backend's durable index, so the backend has every rewritten row.
             turns.tryStart(() -> rewrite(due));
         }
     }
@@ -122,7 +123,10 @@ public final class Purge {
         }
     }
 
-    /** Rows that the leader's compaction had removed were not re-encrypted, so this engine must have lost them too. */
+    /**
+     * Returns whether the backend has committed the compaction to {@link #compactRevision}. Rows that the leader had
+     * compacted were not re-encrypted, so they must be deleted here before the rewrite.
+     */
     private boolean isCompacted() {
         if (compactedAtIndex < 0 && state.store().finishedCompactRevision() >= compactRevision) {
             compactedAtIndex = node.status().commitIndex();

@@ -31,8 +31,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Raises NOSPACE at the quota, and replicates the offenders with it. As leader it also clears that alarm, and proposes this
- * member's prefix quotas. Any thread, except {@link #tick}.
+ * Raises the NOSPACE alarm at the quota, and replicates in it the offenders (the resources that filled the quota). On
+ * the leader, also clears the alarm and proposes this member's prefix quotas. Thread-safe, except {@link #tick}.
  */
 public final class QuotaMonitor implements BudgetMonitor.Meter {
 
@@ -46,7 +46,7 @@ public final class QuotaMonitor implements BudgetMonitor.Meter {
     private final MemberState state;
     private final SharedTask raise;
     private final AtomicBoolean proposing = new AtomicBoolean();
-    /** Confined to the scheduler. */
+    /** The last time that there was no alarm, or usage was at least 90% of the quota. Confined to the scheduler. */
     private long lastHighNanos;
 
     QuotaMonitor(MemberConfig config, Proposals proposals, MemberState state, Executor worker) {
@@ -59,7 +59,7 @@ public final class QuotaMonitor implements BudgetMonitor.Meter {
         this.lastHighNanos = state.timer().nanoClock().getAsLong();
     }
 
-    /** Negative for none. */
+    /** Returns the quota, or a negative number if there is none. */
     public long limitBytes() {
         return limitBytes;
     }
@@ -92,7 +92,7 @@ public final class QuotaMonitor implements BudgetMonitor.Meter {
             done.succeed(ResponseHeader.getDefaultInstance());
             return;
         }
-        // A follower may have measured a state that is behind the alarm's, so only the leader releases offenders.
+        // A follower's measurement may be older than the alarm, so only the leader unblocks resources.
         Set<Offender> merged =
                 new LinkedHashSet<>(proposals.node().leadership().isLeader() ? List.of() : raised.getOffendersList());
         merged.addAll(offenders);
@@ -104,7 +104,10 @@ public final class QuotaMonitor implements BudgetMonitor.Meter {
         }
     }
 
-    /** A store without Kubernetes keys has no reserve. One that had them keeps it, since deleted keys still need a compaction. */
+    /**
+     * Sets the Kubernetes prefixes, which may be written above the quota, if the store has keys under them. An alarm
+     * that already has the prefixes keeps them, since deleted keys still need a compaction.
+     */
     private QuotaAlarm withKubernetes(QuotaAlarm.Builder alarm) {
         List<ByteString> prefixes = config.kubernetes().literalParts();
         boolean hasKubernetes = alarm.getKubernetesPrefixesCount() > 0
@@ -114,7 +117,7 @@ public final class QuotaMonitor implements BudgetMonitor.Meter {
                 .build();
     }
 
-    /** Raises the alarm. Fails with NO_SPACE where there is no reserve. */
+    /** Raises the NOSPACE alarm. Fails the callback with NO_SPACE if no reserve above the quota is available. */
     void raise(ResponseCallback<Boolean> callback) {
         boolean hasReserve = config.reservePercent() > 0;
         if (hasReserve && isAgreed()) {
@@ -122,7 +125,7 @@ public final class QuotaMonitor implements BudgetMonitor.Meter {
             return;
         }
         if (hasReserve && state.members().commandFormat() == CommandFormat.FIRST) {
-            // A full store that was just restored would get a plain alarm, which never clears.
+            // Raise no alarm yet: a full store that was just restored would get one that never clears itself.
             LOG.warn(
                     "quota exceeded, refusing all puts until every member has reported its release: start all members");
             callback.fail(EtcdError.NO_SPACE);
@@ -153,7 +156,7 @@ public final class QuotaMonitor implements BudgetMonitor.Meter {
         }
     }
 
-    /** Heartbeats wait for it too. */
+    /** Proposes the alarm ahead of queued commands, because even Kubernetes' Lease renewals wait for it. */
     private void proposeFirst(QuotaAlarm alarm, ResponseCallback<ResponseHeader> done) {
         proposals.propose(
                 RequestContext.INTERNAL,
@@ -162,7 +165,7 @@ public final class QuotaMonitor implements BudgetMonitor.Meter {
                 done);
     }
 
-    /** On the scheduler. */
+    /** On the leader, proposes any due change to the alarm or the prefix quotas. Call on the scheduler. */
     void tick() {
         long nowNanos = state.timer().nanoClock().getAsLong();
         long usedBytes = usedBytes();
@@ -174,7 +177,8 @@ public final class QuotaMonitor implements BudgetMonitor.Meter {
             return;
         }
         QuotaAlarm alarm = state.quotas().alarm();
-        // Members of format 4 know no offenders, so their restrictions stay until the last is upgraded.
+        // Members at command format 4 read only the alarm's restrictions, not its list of offenders, so keep the
+        // restrictions until all members are upgraded.
         if (alarm != null
                 && alarm.getRestrictionsCount() > 0
                 && state.members().commandFormat() >= CommandFormat.FIFTH
@@ -192,7 +196,7 @@ public final class QuotaMonitor implements BudgetMonitor.Meter {
         }
     }
 
-    /** Drops the command if another is in flight; a later tick or write proposes it again. */
+    /** Proposes the command, or drops it if another is in flight. A later tick or write then retries. */
     private void proposeIfIdle(Command.Builder command) {
         if (proposing.compareAndSet(false, true)) {
             proposals.propose(command.build(), new ResponseCallback<MessageLite>() {

@@ -9,7 +9,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 
-/** Runs a task on a worker. Requests that arrive before it completes share its result. Any thread. */
+/** Runs a task on a worker. Requests that arrive before it completes share its result. Thread-safe. */
 final class SharedTask {
 
     private final Executor worker;

@@ -35,15 +35,18 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Proposes the clients' writes that fit into the quota and the heap. A write that has to wait for a decision is parked, and blocks
- * no thread. Any thread.
+ * Proposes the client writes that fit within the quotas and the memory limit, and refuses the others. A write that has
+ * to wait for a decision is parked, and blocks no thread. Thread-safe.
  */
 public final class WriteAdmission {
 
-    /** The largest heartbeat that goes first. */
+    /** The size limit for a vital write, such as a Lease renewal, to be proposed ahead of queued commands. */
     private static final long URGENT_BYTES_MAX = 256 << 10;
 
-    /** How much of one control plane's heartbeats goes first at a time: about two thousand Leases. The rest waits its turn. */
+    /**
+     * The limit on the in-flight bytes of one control plane's vital writes that get priority: about 2,000 Kubernetes
+     * Lease renewals. Further ones queue like ordinary writes.
+     */
     private static final long URGENT_IN_FLIGHT_BYTES_MAX = 2 << 20;
 
     private static final long SMALL_BACKLOG_BYTES = 1 << 20;
@@ -59,15 +62,18 @@ public final class WriteAdmission {
     private final Authorization authorization;
     private final HeapBudget heap;
 
-    /** How much of each control plane's heartbeats may pass the parked writes at a time. */
+    /**
+     * Up to this many in-flight bytes per control plane, vital writes such as Lease renewals are proposed at once, even
+     * while other writes wait to see whether they fit.
+     */
     private final long overshootBytes;
 
     private final AtomicLong storageInFlight = new AtomicLong();
     private final AtomicLong heapInFlight = new AtomicLong();
 
-    /** By control plane. */
+    /** The in-flight bytes of prioritized writes, by Kubernetes control plane. */
     private final Map<String, Long> urgentInFlight = new ConcurrentHashMap<>();
-    /** Writes that fit only if those in flight turn out to take less than their cost. */
+    /** Waiting writes, which fit only if the in-flight writes take less space than estimated. */
     private final Queue<Write<?>> parked = new ConcurrentLinkedQueue<>();
 
     WriteAdmission(
@@ -96,7 +102,7 @@ public final class WriteAdmission {
         this.authorization = state.authorization();
     }
 
-    /** For a put, deletion, transaction or lease grant. */
+    /** Proposes a put, deletion, transaction or lease grant, or fails the callback if there is no room for it. */
     public <T extends MessageLite> void propose(RequestContext context, Command command, ResponseCallback<T> callback) {
         long deletionBytes = memory.deletionBytes(command);
         if (deletionBytes == 0) {
@@ -137,7 +143,7 @@ public final class WriteAdmission {
         });
     }
 
-    /** Also called on each tick, in case there is always a write in flight. */
+    /** Retries the parked writes. Also called on each tick, since the in-flight bytes may never drop to zero. */
     void retryParked() {
         List<Write<?>> writes = new ArrayList<>();
         for (Write<?> write = parked.poll(); write != null; write = parked.poll()) {
@@ -146,13 +152,13 @@ public final class WriteAdmission {
         writes.forEach(Write::admit);
     }
 
-    /** A write under admission, and the callback of its proposal. */
+    /** A write that is being checked against the limits. It also serves as the callback of its own proposal. */
     private final class Write<T extends MessageLite> implements ResponseCallback<T>, Admission.Keys {
         private final RequestContext context;
         private final Command command;
         private final WriteCost cost;
 
-        /** Null unless it is a heartbeat. */
+        /** The Kubernetes control plane of a small vital write, such as a Lease renewal; null for other writes. */
         private final @Nullable String controlPlane;
 
         private boolean urgent;
@@ -170,13 +176,13 @@ public final class WriteAdmission {
             this.callback = callback;
         }
 
-        /** A retry runs on a thread that serves others too. */
+        /** Runs the admission check. An exception fails only this write, since retries run on shared threads. */
         void admit() {
             callback.runOrFail(this::decide);
         }
 
         private void decide() {
-            // Read these first: a write leaves the in-flight counters only after it shows in the usage.
+            // Read the in-flight counters first: a write leaves them only after it shows in the usage.
             long storageAhead = storageInFlight.get();
             long heapAhead = heapInFlight.get();
             QuotaAlarm alarm = quotas.alarm();
@@ -200,7 +206,7 @@ public final class WriteAdmission {
                 }
             }
             if (alarm != null && QuotaRules.refuses(alarm, command, this::exists)) {
-                // The apply loop would refuse it too.
+                // The apply loop would refuse this write too.
                 refuseOnceCaughtUp();
                 return;
             }
@@ -219,7 +225,7 @@ public final class WriteAdmission {
             proposeOrPark(fits || storageAhead == 0 || urgentBytes <= overshootBytes);
         }
 
-        /** If false, the write has been refused or its admission will be retried. */
+        /** Checks the write against one budget. If false, the write is refused or its admission will be retried. */
         private boolean passes(BudgetMonitor monitor, long usedBytes, long costBytes) {
             if (monitor.bytesUntilReview(usedBytes) == 0) {
                 monitor.review(callback.then(reviewed -> admit()));
@@ -238,13 +244,16 @@ public final class WriteAdmission {
             return store.changesSince(key, revision);
         }
 
-        /** The error must not tell a caller without permission whether a key exists. */
+        /** Returns false for a caller without permission, so that the error does not reveal whether a key exists. */
         @Override
         public boolean exists(ByteString key) {
             return store.count(KeyRange.single(key.toByteArray())) > 0 && forbidden(context, command) == null;
         }
 
-        /** A follower may not know yet that the alarm is disarmed, or that keys are deleted. */
+        /**
+         * Fails the write with NO_SPACE, but first catches up through a read index and checks it once more. A follower
+         * may not have applied an alarm disarm or a deletion yet.
+         */
         private void refuseOnceCaughtUp() {
             if (caughtUp) {
                 callback.fail(EtcdError.NO_SPACE);

@@ -7,13 +7,13 @@ import java.util.List;
 /**
  * Settings for bootstrap, membership changes and corruption checks.
  *
- * @param founders a new cluster's members, including this one; ignored once there is a WAL, and empty when joining
+ * @param founders a new cluster's members, including this one; ignored once there is a WAL; empty when joining
  * @param remotes the members fetched from a peer when joining; used until the log supplies their addresses
  * @param forceNew whether this start removes all other members ({@code --force-new-cluster})
  * @param strictReconfigCheck rejects membership changes that would lose quorum ({@code --strict-reconfig-check})
  * @param maxLearners {@code --max-learners}
  * @param corruptCheckInterval how often the leader compares the members' data; zero for never
- * @param compactHashCheckInterval how often it compares compaction hashes; zero for never
+ * @param compactHashCheckInterval how often the leader compares compaction hashes; zero for never
  */
 public record ClusterSettings(
         List<ClusterMember> founders,
@@ -29,17 +29,17 @@ public record ClusterSettings(
         remotes = List.copyOf(remotes);
     }
 
-    /** Founds a cluster, with etcd's defaults for the rest. */
+    /** Returns settings that bootstrap a new cluster, with etcd's defaults otherwise. */
     public static ClusterSettings found(List<ClusterMember> founders) {
         return new ClusterSettings(founders, List.of(), false, true, 1, Duration.ZERO, Duration.ZERO);
     }
 
-    /** Joins a cluster, with etcd's defaults for the rest. */
+    /** Returns settings that join an existing cluster, with etcd's defaults otherwise. */
     public static ClusterSettings join(List<ClusterMember> remotes) {
         return new ClusterSettings(List.of(), remotes, false, true, 1, Duration.ZERO, Duration.ZERO);
     }
 
-    /** The same rules for a member without a WAL, to which {@code --force-new-cluster} does not apply. */
+    /** Returns a copy for a member without a WAL, to which {@code --force-new-cluster} does not apply. */
     public ClusterSettings forFirstStart(List<ClusterMember> newFounders, List<ClusterMember> newRemotes) {
         return new ClusterSettings(
                 newFounders,
@@ -51,7 +51,7 @@ public record ClusterSettings(
                 compactHashCheckInterval);
     }
 
-    /** A copy with {@code --force-new-cluster} set. */
+    /** Returns a copy with {@code --force-new-cluster} set. */
     public ClusterSettings forcedNew() {
         return withForceNew(true);
     }

@@ -3,7 +3,7 @@ package io.garboard.core.member.state;
 /** The etcd versions that this member is compatible with, and reports as its own. */
 public final class EtcdVersion {
 
-    /** Clients enable features based on it, so it must parse as a semantic version. */
+    /** The server version. Clients enable features based on it, so it must parse as a semantic version. */
     public static final String SERVER = "3.7.1";
 
     /** The cluster version once all members run this release. */

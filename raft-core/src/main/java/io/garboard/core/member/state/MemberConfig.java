@@ -14,15 +14,13 @@ import java.util.List;
 /**
  * A member's configuration.
  *
- * @param name its name in the member list
  * @param clientUrls the advertised client URLs
- * @param forceLog whether to fsync the WAL; false ({@code --unsafe-no-fsync}) loses acknowledged writes if the machine
- *     crashes
+ * @param forceLog false ({@code --unsafe-no-fsync}) skips WAL fsyncs, so a machine crash loses acknowledged writes
  * @param quotaBytes negative for no quota
  * @param readThreads how many threads serve reads that are too large for an event loop
  * @param answerBytes the heap budget for all responses being built; a single one may use three eighths of it
- * @param warnApply a batch that takes longer to apply is counted and logged
- * @param space what happens at the quota and at the memory limit
+ * @param warnApply a batch that takes longer than this to apply is counted and logged
+ * @param space the behaviour at the quota and at the memory limit
  */
 public record MemberConfig(
         String name,
@@ -46,7 +44,7 @@ public record MemberConfig(
         clientUrls = List.copyOf(clientUrls);
     }
 
-    /** How long a request may take inside the member: etcd's 5 s for the disk, and two elections for a lost leader. */
+    /** Returns the request timeout. As in etcd, it allows 5 s for the disk, plus two election timeouts. */
     public long requestMillis() {
         return 5_000 + 2 * node.electionMillis();
     }

@@ -14,15 +14,15 @@ import java.util.random.RandomGenerator;
 /**
  * A member's external dependencies, which a simulation replaces.
  *
- * @param nanoClock monotonic nanoseconds; any thread
- * @param random for election timeouts, jitter, lease ids and auth tokens, so it must be unpredictable; any thread
+ * @param nanoClock monotonic nanoseconds; thread-safe
+ * @param random for election timeouts, jitter, lease ids and auth tokens, so it must be unpredictable; thread-safe
  * @param disk holds the WAL
  * @param nodes opens and starts the Raft node
- * @param wallClock milliseconds since the epoch, for values that must not repeat, such as new member ids; any thread
+ * @param wallClock milliseconds since the epoch, for values that must not repeat, such as new member ids; thread-safe
  * @param network the peer transport; started and closed with the member
  * @param removal notified when the member is removed from its cluster
  * @param commands the command formats that this release supports
- * @param software the version and engine reported to peers
+ * @param software the version and backend reported to peers
  */
 public record MemberEnvironment(
         MemberThreads threads,
@@ -36,7 +36,7 @@ public record MemberEnvironment(
         CommandFormat commands,
         MemberSoftware software) {
 
-    /** With an unknown software version. */
+    /** Creates an environment with an unknown software version. */
     public MemberEnvironment(
             MemberThreads threads,
             LongSupplier nanoClock,
@@ -50,7 +50,7 @@ public record MemberEnvironment(
         this(threads, nanoClock, random, disk, nodes, wallClock, network, removal, commands, MemberSoftware.UNKNOWN);
     }
 
-    /** For a member without peers. */
+    /** Creates an environment for a member without peers. */
     public MemberEnvironment(
             MemberThreads threads, LongSupplier nanoClock, RandomGenerator random, Disk disk, RaftNode.Starter nodes) {
         this(
@@ -65,7 +65,6 @@ public record MemberEnvironment(
                 CommandFormat.CURRENT);
     }
 
-    /** A copy with a peer network. */
     public MemberEnvironment with(PeerNetwork others, RemovalListener removalListener) {
         return new MemberEnvironment(
                 threads, nanoClock, random, disk, nodes, wallClock, others, removalListener, commands, software);
@@ -76,7 +75,7 @@ public record MemberEnvironment(
                 threads, nanoClock, random, disk, nodes, wallClock, network, removal, commands, own);
     }
 
-    /** Real threads, the real clock and the real file system. */
+    /** Returns an environment with real threads, the real clock and the real file system. */
     public static MemberEnvironment system() {
         return new MemberEnvironment(
                 MemberThreads.system(), System::nanoTime, new SecureRandom(), new FileDisk(), RaftNode::start);

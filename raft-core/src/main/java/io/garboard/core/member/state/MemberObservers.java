@@ -6,10 +6,10 @@ import io.garboard.core.metrics.OperationObserver;
 /**
  * Observers for latency metrics.
  *
- * @param walForce each WAL fsync
- * @param walWrite each WAL append, excluding the fsync
- * @param engineCommit each batch committed to the engine
- * @param operations requests, commands and compactions
+ * @param walForce times each WAL fsync
+ * @param walWrite times each WAL append, excluding the fsync
+ * @param engineCommit times each batch committed to the backend
+ * @param operations times requests, commands and compactions
  */
 public record MemberObservers(
         DurationObserver walForce,

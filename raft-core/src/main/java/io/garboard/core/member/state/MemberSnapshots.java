@@ -72,7 +72,7 @@ public final class MemberSnapshots implements IncomingSnapshots.Environment, Aut
         return outgoing == null ? SnapshotSender.NONE : outgoing;
     }
 
-    /** Null if this member cannot receive snapshots. */
+    /** Returns the snapshot receiver, or null if this member cannot receive snapshots. */
     public @Nullable IncomingSnapshots incoming() {
         return incoming;
     }
@@ -120,12 +120,12 @@ public final class MemberSnapshots implements IncomingSnapshots.Environment, Aut
                 && status.lastIndex() >= status.commitIndex();
     }
 
-    /** Whether a corrupt engine is being rebuilt. Any thread. */
+    /** Returns whether a corrupt backend is being rebuilt. Thread-safe. */
     public boolean isRebuilding() {
         return incoming != null && incoming.isRebuilding();
     }
 
-    /** Whether a snapshot is being received, built or installed. Any thread. */
+    /** Returns whether a snapshot is being received, built or installed. Thread-safe. */
     public boolean isBusy() {
         return busy;
     }

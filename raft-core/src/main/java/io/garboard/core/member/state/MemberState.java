@@ -34,10 +34,10 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member's replicated state, loaded from the engine before the WAL is replayed.
+ * A member's replicated state, loaded from the backend before the WAL is replayed.
  *
- * <p>Opened on the starting thread. After that, the apply loop writes the components through the one {@link #machine},
- * and any thread reads them, under each component's own rules.
+ * <p>Opened on the startup thread. After that, the apply loop writes the components through the single
+ * {@link #machine}, and any thread reads them, under each component's own rules.
  */
 public record MemberState(
         Headers headers,
@@ -57,10 +57,13 @@ public record MemberState(
         RequestTimer timer,
         HeapBudget heap) {
 
-    /** Only HashKV of a compacted revision then uses the hash, which is not worth reading a large store. */
+    /**
+     * Without the compaction hash check, larger stores are compacted without a hash. Only HashKV of a compacted
+     * revision would use that hash, which does not justify reading a large store.
+     */
     private static final long CHEAP_HASH_BYTES = 16 << 20;
 
-    /** Loads all state from the engine, and throws if any of it is unreadable. */
+    /** Loads all state from the backend, and throws if any of it is unreadable. */
     public static MemberState open(
             MemberConfig config,
             MemberEnvironment environment,
@@ -157,11 +160,11 @@ public record MemberState(
                 heap);
     }
 
-    /** A checkpoint lets startup skip the values, but does not prove that all rows still exist. */
+    /** Checks that no rows are missing. Loading the index from a checkpoint skips rows, so it cannot prove that. */
     private static void checkComplete(
             StateMachineStorage engine, AppliedPosition applied, MvccStore store, ClusterMembership members)
             throws StorageException {
-        // These rows may have been lost together with the digests, which are in the same table.
+        // The applied index and term may have been lost together with the digests, which are in the same table.
         boolean isEmpty = store.currentRevision() == 1 && members.members().isEmpty();
         if (applied.index() == 0 ? !isEmpty : applied.term() == 0) {
             throw StorageException.damage("table meta lacks the applied index or its term");
@@ -173,7 +176,10 @@ public record MemberState(
         }
     }
 
-    /** Finds corruption at startup rather than while sending a snapshot. The key table is verified separately. */
+    /**
+     * Reads all tables except the key table, which is verified separately, so that corruption is found at startup
+     * rather than while sending a snapshot.
+     */
     private static void verifyOtherTables(ReadView view) throws StorageException {
         for (Table table : Tables.ALL) {
             if (!table.equals(Tables.KEY)) {

@@ -8,14 +8,14 @@ import org.jspecify.annotations.Nullable;
 /** A major.minor version, the precision of a cluster version. */
 public record MinorVersion(int major, int minor) implements Comparable<MinorVersion> {
 
-    /** As in etcd: a semantic version, or just major.minor. */
+    /** Matches a semantic version or just major.minor, as etcd does. */
     private static final Pattern FORM =
             Pattern.compile("(\\d{1,9})\\.(\\d{1,9})(\\.\\d{1,18}(-[0-9A-Za-z.-]*)?(\\+[0-9A-Za-z.-]*)?)?");
 
     private static final Comparator<MinorVersion> ORDER =
             Comparator.comparingInt(MinorVersion::major).thenComparingInt(MinorVersion::minor);
 
-    /** Null if the text is not a version. */
+    /** Returns the parsed version, or null if the text is not a version. */
     public static @Nullable MinorVersion parse(String text) {
         Matcher matcher = FORM.matcher(text);
         return matcher.matches()
@@ -41,12 +41,12 @@ public record MinorVersion(int major, int minor) implements Comparable<MinorVers
         return ORDER.compare(this, other);
     }
 
-    /** {@code 3.7}. */
+    /** Returns the version in the form {@code 3.7}. */
     public String shortText() {
         return major + "." + minor;
     }
 
-    /** {@code 3.7.0}. */
+    /** Returns the version in the form {@code 3.7.0}. */
     @Override
     public String toString() {
         return shortText() + ".0";

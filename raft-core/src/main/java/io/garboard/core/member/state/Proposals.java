@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
-/** Submits the services' proposals and read index requests to the Raft node. Any thread. */
+/** Submits the services' proposals and read index requests to the Raft node. Thread-safe. */
 public final class Proposals {
 
     private static final long SLOW_READ_INDEX_NANOS = 500_000_000L;
@@ -51,7 +51,7 @@ public final class Proposals {
         propose(context, command, false, callback);
     }
 
-    /** The same, ahead of the queued commands if it is {@code urgent}. */
+    /** Proposes a command on behalf of the request's user, ahead of the queued commands if {@code urgent} is set. */
     public <T extends MessageLite> void propose(
             RequestContext context, Command command, boolean urgent, ResponseCallback<T> callback) {
         Result<AuthInfo> caller = authorization.caller(context);
@@ -105,7 +105,7 @@ public final class Proposals {
         propose(command.setOnlyInTerm(term).build(), callback);
     }
 
-    /** Runs {@code read} once everything acknowledged before this call is applied; on the caller's thread or a loop. */
+    /** Runs {@code read} once all writes acknowledged so far are applied, on the calling thread or a core loop. */
     public void readIndex(ResponseCallback<?> callback, Runnable read) {
         long startNanos = nanoClock.getAsLong();
         node.readIndex(new ReadIndexCallback() {

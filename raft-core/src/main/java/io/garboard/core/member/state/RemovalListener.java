@@ -5,7 +5,7 @@ package io.garboard.core.member.state;
 public interface RemovalListener {
 
     /**
-     * The removal is permanent: the member should be closed and not restarted. Called once, on a core loop; must not
+     * Reports a permanent removal: the member should be closed and not restarted. Called once, on a core loop; must not
      * block.
      *
      * @param reason for logging

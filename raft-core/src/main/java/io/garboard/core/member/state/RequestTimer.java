@@ -6,7 +6,7 @@ import io.garboard.core.mvcc.Result;
 import io.garboard.core.service.ResponseCallback;
 import java.util.function.LongSupplier;
 
-/** Times requests for metrics. Any thread. */
+/** Times requests for metrics. Thread-safe. */
 public record RequestTimer(LongSupplier nanoClock, OperationObserver observer) {
 
     public <T> Result<T> rangeRead(long startNanos, Result<T> result) {

@@ -4,7 +4,7 @@ import io.garboard.core.task.Worker;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
-/** Runs a member's timed tasks one at a time, so none may block for long. Any thread. */
+/** Runs a member's timed tasks one at a time, so none may block for long. Thread-safe. */
 public final class Scheduler implements AutoCloseable {
 
     private static final long CLOSE_MILLIS = 5_000;
@@ -21,7 +21,7 @@ public final class Scheduler implements AutoCloseable {
         return nanoClock.getAsLong();
     }
 
-    /** Runs a task once, unless the member is closed before. */
+    /** Runs a task once after the delay, unless the member is closed first. */
     public void after(long delayMillis, Runnable task) {
         worker.executeAfter(TimeUnit.MILLISECONDS.toNanos(delayMillis), task);
     }

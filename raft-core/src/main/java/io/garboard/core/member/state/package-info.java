@@ -1,4 +1,4 @@
-/** What the other parts of a member share: its configuration, replicated state, proposals and timer. */
+/** The configuration, replicated state, proposal path and scheduler that a member's components share. */
 @NullMarked
 package io.garboard.core.member.state;
 
