@@ -3,21 +3,21 @@ package io.garboard.proxy;
 import java.util.Set;
 
 /**
- * Which web pages may call the HTTP endpoints, and the API in JSON.
+ * The CORS origins and host names that may use the HTTP endpoints and the JSON API.
  *
- * @param corsOrigins origins whose pages may; {@code *} for all, and none if nobody has said (etcd's {@code --cors})
- * @param hostWhitelist host names accepted in plain-text HTTP requests; {@code *} for all (etcd's {@code
- *     --host-whitelist})
+ * @param corsOrigins the allowed origins; {@code *} for all, empty if not configured (etcd's {@code --cors})
+ * @param hostWhitelist host names accepted in plain-text HTTP requests; {@code *} for all (etcd's
+ *     {@code --host-whitelist})
  */
 public record AccessRules(Set<String> corsOrigins, Set<String> hostWhitelist) {
 
-    /** What holds if nobody has said anything. */
+    /** The rules when neither {@code --cors} nor {@code --host-whitelist} is set. */
     public static final AccessRules DEFAULT = new AccessRules(Set.of(), Set.of("*"));
 
-    /** Browsers never send it. */
+    /** An origin that browsers never send, so it matches no page. */
     private static final String NO_ORIGIN = "";
 
-    /** For a server with pages of its own: those of others may read nothing. */
+    /** Returns rules that allow no cross-origin access, for a server that serves its own pages. */
     public static AccessRules ownPages(Set<String> hosts) {
         return new AccessRules(Set.of(NO_ORIGIN), hosts);
     }
@@ -27,12 +27,12 @@ public record AccessRules(Set<String> corsOrigins, Set<String> hostWhitelist) {
         hostWhitelist = Set.copyOf(hostWhitelist);
     }
 
-    /** Whether a page may read health, version and metrics: as in etcd, every page, unless some are named. */
+    /** Returns whether the origin may read health, version and metrics. As in etcd, all may unless some are listed. */
     public boolean allowsOrigin(String origin) {
         return corsOrigins.isEmpty() || letsUseApi(origin);
     }
 
-    /** Whether a page may read and change keys: no page, unless that was asked for. */
+    /** Returns whether the origin may use the JSON API, which requires a match in {@code --cors}. */
     public boolean letsUseApi(String origin) {
         return corsOrigins.contains("*") || corsOrigins.contains(origin);
     }

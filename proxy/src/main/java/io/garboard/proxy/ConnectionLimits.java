@@ -5,23 +5,23 @@ import io.garboard.core.task.HeapShare;
 import java.lang.management.ManagementFactory;
 
 /**
- * What the connections of all clients together, and one of them alone, may take of the process.
+ * The resource limits of client connections, in total and per connection.
  *
- * @param maxConnections open at a time on all listeners for clients ({@code --max-connections})
- * @param establishMillis how long a new connection may take until its first request, or HTTP/2's preface, is here ({@code
- *     --connection-timeout})
- * @param connectionBytes of requests that are coming in, and as much again of answers that are not sent yet, for one
- *     connection ({@code --max-connection-buffer-bytes})
- * @param allBytes the same for all connections together ({@code --max-buffer-bytes})
+ * @param maxConnections the connections open at once on all client listeners ({@code --max-connections})
+ * @param establishMillis the time allowed until a new connection's first request or HTTP/2 preface arrives
+ *     ({@code --connection-timeout})
+ * @param connectionBytes one connection's buffer limit, which applies separately to incoming requests and to unsent
+ *     responses ({@code --max-connection-buffer-bytes})
+ * @param allBytes the buffer limit of all connections together ({@code --max-buffer-bytes})
  * @param explicit whether the operator chose {@code maxConnections}; if so, a full heap does not lower it
  */
 public record ConnectionLimits(
         int maxConnections, long establishMillis, long connectionBytes, long allBytes, boolean explicit) {
 
-    /** Of the heap, for a stream that is open. */
+    /** The estimated heap use of one open stream. */
     private static final int STREAM_BYTES = 8 << 10;
 
-    /** For a process of which nothing is known. */
+    /** Fixed defaults that do not depend on the resources of the process. */
     public static final ConnectionLimits DEFAULT = new ConnectionLimits(10_000, 20_000, 64L << 20, 256L << 20);
 
     public ConnectionLimits {
@@ -39,17 +39,16 @@ public record ConnectionLimits(
         this(maxConnections, establishMillis, connectionBytes, allBytes, false);
     }
 
-    /** The same for others. */
     public ConnectionLimits withMaxConnections(int max) {
         return new ConnectionLimits(max, establishMillis, connectionBytes, allBytes);
     }
 
-    /** How many streams all connections together may have open: they take a quarter of the heap. */
+    /** Returns the limit on open streams across all connections: as many as fit into a quarter of the usable heap. */
     public int allStreams() {
         return (int) Math.min(Integer.MAX_VALUE, HeapShare.usableBytes() / 4 / STREAM_BYTES);
     }
 
-    /** The JVM takes the heap's limit where it is given none. */
+    /** Returns the JVM's direct memory limit, which defaults to the maximum heap size. */
     public static long directMemoryBytes() {
         HotSpotDiagnosticMXBean jvm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
         long given = jvm == null

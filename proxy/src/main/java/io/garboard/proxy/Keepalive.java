@@ -1,12 +1,11 @@
 package io.garboard.proxy;
 
 /**
- * HTTP/2 pings on client connections.
+ * The settings for HTTP/2 pings on client connections.
  *
- * @param minTimeMillis a client that pings more often than this is told to go away (etcd's {@code
- *     --grpc-keepalive-min-time})
+ * @param minTimeMillis a client that pings more often is sent GOAWAY (etcd's {@code --grpc-keepalive-min-time})
  * @param intervalMillis how long a connection may be silent before the server pings it; 0 turns that off
- * @param timeoutMillis how long the server waits for the answer before it closes the connection
+ * @param timeoutMillis how long the server waits for the ping's acknowledgement before it closes the connection
  */
 public record Keepalive(long minTimeMillis, long intervalMillis, long timeoutMillis) {
 

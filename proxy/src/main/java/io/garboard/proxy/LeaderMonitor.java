@@ -4,8 +4,8 @@ import io.garboard.core.service.Member;
 import io.garboard.proxy.call.ActiveCalls;
 
 /**
- * Ends the streams that this member cannot serve. Those that require a leader end once none has been known for three election
- * timeouts in a row: that costs their clients more than waiting does, so a short loss is forgiven. Confined to the timer's thread.
+ * Ends the streams that this member cannot serve. Streams that require a leader end only after three consecutive
+ * election timeouts without one, since reconnecting costs clients more than a short wait. Confined to the timer thread.
  */
 final class LeaderMonitor {
 
@@ -20,7 +20,7 @@ final class LeaderMonitor {
         this.calls = calls;
     }
 
-    /** To be called once an election timeout. */
+    /** Call once per election timeout. */
     void check() {
         checksWithoutLeader = member.hasLeader() ? 0 : checksWithoutLeader + 1;
         if (checksWithoutLeader >= PATIENCE) {

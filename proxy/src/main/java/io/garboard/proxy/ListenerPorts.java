@@ -21,21 +21,20 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
 
-/** Turns URLs to listen on into a server's ports. */
+/** Converts listen URLs into the ports of an Armeria server. */
 public final class ListenerPorts {
 
     private ListenerPorts() {}
 
     /**
-     * Adds a port for each address, after clearing away socket files that an earlier process has left. URLs with the same
-     * address share it, as in etcd: the first bytes of a connection tell whether it is encrypted. That holds for port 0
-     * too.
+     * Adds a port for each address, after deleting stale unix socket files. As in etcd, URLs with the same address
+     * share a port, even port 0: the first bytes of a connection show whether it uses TLS.
      */
     public static void add(List<ListenUrl> urls, ServerBuilder builder) throws IOException {
         Map<SocketAddress, Set<SessionProtocol>> protocols = new LinkedHashMap<>();
         for (ListenUrl url : urls) {
             if (url.scheme().isUnix()) {
-                // Nobody listens on it, and it keeps others from doing so.
+                // A socket file left by an earlier process would make the bind fail.
                 Files.deleteIfExists(Path.of(url.path()));
             }
             protocols
@@ -51,16 +50,16 @@ public final class ListenerPorts {
                 : new InetSocketAddress(url.host(), url.port());
     }
 
-    /** Its own addresses of unix sockets are all equal to each other, so they are of no use for telling them apart. */
+    /** Converts to Armeria's address type, which cannot be a map key: all its unix socket addresses are equal. */
     private static InetSocketAddress ofLibrary(SocketAddress address) {
         return address instanceof UnixDomainSocketAddress socket
                 ? DomainSocketAddress.of(socket.getPath())
                 : (InetSocketAddress) address;
     }
 
-    /** The same URLs with the ports that the system chose. */
+    /** Returns the URLs with the ports that the server is actually bound to. */
     public static List<ListenUrl> bound(List<ListenUrl> urls, Server server) {
-        // TCP ports are reported in the order in which they were asked for; unix sockets have none.
+        // Armeria lists TCP ports in the order in which they were added; unix sockets have no port.
         Iterator<Integer> ports = server.activePorts().keySet().stream()
                 .filter(address -> !(address instanceof DomainSocketAddress))
                 .map(InetSocketAddress::getPort)

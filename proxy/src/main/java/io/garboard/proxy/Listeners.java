@@ -31,16 +31,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The listeners of a proxy: one Armeria server for each of clients, HTTP apart from gRPC, and metrics, on shared event
- * loops. Confined to the thread that starts and stops the proxy; the lists of URLs may be read from any thread once open.
+ * The Armeria servers of a {@link ProxyServer}: one each for the client, HTTP-only, metrics and console URLs. Confined
+ * to the thread that starts and stops them; once they are open, any thread may read the URL lists.
  */
 final class Listeners {
 
     private static final Logger LOG = LoggerFactory.getLogger(Listeners.class);
 
-    /** Whoever looks at metrics and health does so from few places. */
+    /** The connection limit of the metrics listener, and of the console listener. Both have few clients. */
     private static final int OBSERVERS_MAX = 64;
-    /** They ask one thing after the other. */
+    /** The stream limit of a metrics connection. Scrapers and probes send one request at a time. */
     private static final long OBSERVERS_STREAMS = 16;
 
     private final ProxyConfig config;
@@ -55,7 +55,7 @@ final class Listeners {
     private final List<Server> servers = new ArrayList<>();
     private final EventLoops eventLoops;
 
-    /** A client's read can block its event loop on the disk.  */
+    /** A separate event loop for metrics and health, since a client's read can block a shared loop on the disk. */
     private final EventLoops probeLoop = new EventLoops(1, "garboard-probes");
 
     private volatile @Nullable ReloadingTls tls;
@@ -66,7 +66,7 @@ final class Listeners {
     private volatile List<ListenUrl> metricsUrls = List.of();
     private volatile List<ListenUrl> consoleUrls = List.of();
 
-    /** {@code gateway}: null for none. */
+    /** @param gateway null if the JSON gateway is disabled */
     Listeners(
             ProxyConfig config,
             HeapBudget heap,
@@ -88,7 +88,7 @@ final class Listeners {
         this.browsers = new OpenConnections(config.connections().withMaxConnections(OBSERVERS_MAX));
     }
 
-    /** What tells how the member is: before clients are served, so that a member that waits for a majority can be asked. */
+    /** Opens the metrics and health listener. It opens first, so that a member waiting for a quorum can be probed. */
     void openMetrics() throws IOException {
         try {
             tls = loadTls();
@@ -104,7 +104,7 @@ final class Listeners {
         }
     }
 
-    /** After {@link #openMetrics}. */
+    /** Opens the client, HTTP-only and console listeners. Call after {@link #openMetrics}. */
     void openClients() throws IOException {
         connectionCheck = timer.scheduleWithFixedDelay(this::checkConnections, 1, 1, SECONDS);
         boolean separateHttp = !config.httpUrls().isEmpty();
@@ -158,14 +158,14 @@ final class Listeners {
         ServerBuilder builder = Server.builder()
                 .workerGroup((connections.equals(observers) ? probeLoop : eventLoops).group(), false)
                 .bossGroupFactory(name -> EventLoops.acceptor(name, connections::addListeningSocket))
-                // The library's own meters are not wanted: etcd's take their place.
+                // Discard Armeria's own meters: etcd's metrics replace them.
                 .meterRegistry(new CompositeMeterRegistry())
                 .errorHandler(new ErrorPages());
         new TransportSettings(limits, config.keepalive(), connections, streams).configure(builder);
         if (tls != null && urls.stream().anyMatch(url -> url.scheme().isTls())) {
             tls.configure(builder);
         }
-        // Not for the console: another process on its port would be sent the token.
+        // No SO_REUSEPORT for the console: another process on its port could receive the console token.
         if (config.reusePort() && connections.equals(clients)) {
             SocketOptions.reusePort(builder);
         }
@@ -191,7 +191,7 @@ final class Listeners {
         return consoleUrls;
     }
 
-    /** Since 1970; 0 if there is no certificate. */
+    /** Returns the certificate's expiry in seconds since the epoch, or 0 if there is no certificate. */
     double certificateExpirySeconds() {
         ReloadingTls loaded = tls;
         return loaded == null ? 0 : loaded.expirySeconds();
@@ -214,7 +214,7 @@ final class Listeners {
         if (connectionCheck != null) {
             connectionCheck.cancel(false);
         }
-        // The library would wait for each client to read its GOAWAY.
+        // Close the connections first, or Armeria would wait for each client to read its GOAWAY.
         List.of(clients, observers, browsers).forEach(OpenConnections::closeAll);
         CompletableFuture.allOf(servers.stream().map(Server::stop).toArray(CompletableFuture<?>[]::new))
                 .join();

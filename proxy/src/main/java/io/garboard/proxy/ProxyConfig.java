@@ -7,22 +7,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the proxy listens on and how.
+ * The listeners and settings of a {@link ProxyServer}.
  *
  * @param clientUrls where clients connect: gRPC, and HTTP too unless {@code httpUrls} is given
- * @param httpUrls where HTTP is served apart from gRPC; usually empty
+ * @param httpUrls where HTTP is served separately from gRPC; usually empty
  * @param metricsUrls where only metrics and health are served; may be empty
- * @param consoleUrls where the console in the browser is; empty for nowhere
+ * @param consoleUrls where the web console is served; empty to disable it
  * @param consoleToken required of every console request; null for none
  * @param reusePort whether client listeners set SO_REUSEPORT
- * @param tls for the listeners whose scheme asks for it; null if there is none
- * @param connections what the connections of clients may take
+ * @param tls the settings of the listeners with a TLS scheme; null if TLS is not configured
  * @param jsonGateway whether the API is served in JSON, too (etcd's {@code --enable-grpc-gateway})
  * @param extensiveMetrics whether latencies are measured per gRPC method (etcd's {@code --metrics=extensive})
- * @param warnUnaryMillis a unary call that takes longer is logged; 0 for none (etcd's {@code
- *     --warning-unary-request-duration})
+ * @param warnUnaryMillis a unary call that takes longer is logged; 0 for none (etcd's
+ *     {@code --warning-unary-request-duration})
  * @param electionTimeoutMillis decides how long a stream that needs a leader waits for a new one
- * @param arguments the process's, for every client to see: without secrets
+ * @param arguments the process's command line, which every client can read, so secrets must be redacted
  */
 public record ProxyConfig(
         List<ListenUrl> clientUrls,
@@ -63,7 +62,6 @@ public record ProxyConfig(
         }
     }
 
-    /** The same for a member of another version. */
     public ProxyConfig withVersions(Versions others) {
         return new ProxyConfig(
                 clientUrls,
@@ -94,7 +92,7 @@ public record ProxyConfig(
         }
     }
 
-    /** How long a request may take inside the member, as in etcd: for the disk, and two elections for a lost leader. */
+    /** Returns the server-side request timeout. As in etcd, it allows 5 s for the disk, plus two election timeouts. */
     public long requestTimeoutMillis() {
         return 5_000 + 2 * electionTimeoutMillis;
     }
@@ -104,7 +102,7 @@ public record ProxyConfig(
         return new Builder(versions);
     }
 
-    /** Collects settings; etcd's defaults hold for what is not set. Confined to one thread. */
+    /** Builds a {@link ProxyConfig}, with etcd's defaults for unset values. Not thread-safe. */
     public static final class Builder {
         private final Versions versions;
         private List<ListenUrl> clientUrls = List.of(ListenUrl.parse("http://localhost:2379"));

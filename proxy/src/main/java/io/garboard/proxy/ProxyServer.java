@@ -40,9 +40,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves one member to clients: gRPC, HTTP and metrics on the listeners of its configuration.
+ * Serves one member to clients: gRPC, HTTP and metrics on the configured listeners.
  *
- * <p>Life: {@link #start}, {@link #shutDown}, {@link #stop}, once each and in this order, by one thread.
+ * <p>One thread calls {@link #start}, {@link #shutDown} and {@link #stop}, once each and in this order.
  */
 public final class ProxyServer {
 
@@ -58,18 +58,18 @@ public final class ProxyServer {
     private @Nullable ScheduledFuture<?> leaderCheck;
     private boolean metricsStarted;
 
-    /** Prepares everything and opens nothing. */
+    /** Creates a server without encryption, backups or console. No listener is opened yet. */
     public ProxyServer(ProxyConfig config, Member member, MetricsRegistry metrics) {
         this(config, EventLoops.ofProxy(), member, metrics, null, null, null);
     }
 
     /**
-     * The same for a member with encryption and backups around it.
+     * Creates a server with optional encryption, backup and console services.
      *
-     * @param loops what serves the connections; ended by {@link #stop}
-     * @param encryption of {@code member}; null for none
-     * @param backupNow for clients who want a backup made; null for none
-     * @param console what tells how the member is; null for none
+     * @param loops the event loops that serve the connections; closed by {@link #stop}
+     * @param encryption the member's encryption layer; null for none
+     * @param backupNow makes a backup at a client's request; null for none
+     * @param console the console's API service; null for none
      */
     public ProxyServer(
             ProxyConfig config,
@@ -82,7 +82,7 @@ public final class ProxyServer {
         this(config, loops, member, metrics, encryption, backupNow, console, null, KubernetesPrefixes.DEFAULT);
     }
 
-    /** The same with a further reason not to be ready, which is empty while there is none. */
+    /** Creates a server that also reports "not ready" while {@code selfManagedWait} returns a non-empty reason. */
     public ProxyServer(
             ProxyConfig config,
             EventLoops loops,
@@ -133,8 +133,8 @@ public final class ProxyServer {
     }
 
     /**
-     * Opens the listeners for metrics and health alone, so that a member can be asked before it serves clients. May be
-     * left out.
+     * Opens only the metrics and health listeners, so that the member can be probed before it serves clients. Optional:
+     * otherwise {@link #start} opens them.
      *
      * @throws IOException if one cannot be opened, after closing the others
      */
@@ -170,12 +170,12 @@ public final class ProxyServer {
         }
     }
 
-    /** Why clients' connections are turned away. */
+    /** Returns the record of rejected client connections and their reasons. */
     public Rejections rejections() {
         return listeners.clients().rejections();
     }
 
-    /** Where clients connect, with the ports that the system chose. */
+    /** Returns the client URLs with the ports that are actually bound. */
     public List<ListenUrl> clientUrls() {
         return listeners.clientUrls();
     }
@@ -193,9 +193,9 @@ public final class ProxyServer {
     }
 
     /**
-     * Refuses new calls, ends the endless streams with UNAVAILABLE, and waits until the other calls are answered.
+     * Refuses new calls, ends long-lived streams with UNAVAILABLE, and waits for the other calls to complete.
      *
-     * @return false if some were not in time
+     * @return false if the timeout elapsed first
      */
     public boolean drain(long timeoutMillis) throws InterruptedException {
         try {
@@ -210,8 +210,8 @@ public final class ProxyServer {
     }
 
     /**
-     * Sends GOAWAY, so that clients take their next calls to another member, and ends the endless streams. Serves every other call
-     * that is running or on its way, and only then {@link #drain refuses} new ones.
+     * Sends GOAWAY, so that clients move to another member, and ends long-lived streams. Serves every other call that
+     * is running or in transit, and only then {@link #drain refuses} new ones. Returns false on timeout.
      */
     public boolean shutDown(long timeoutMillis) throws InterruptedException {
         long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMillis);

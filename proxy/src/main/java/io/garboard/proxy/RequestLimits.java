@@ -1,15 +1,15 @@
 package io.garboard.proxy;
 
 /**
- * What one request or connection may ask for.
+ * The limits on one request, and on the streams of one connection.
  *
- * @param maxRequestBytes the largest command that may be replicated, encoded (etcd's {@code --max-request-bytes})
+ * @param maxRequestBytes the largest encoded command that may be replicated (etcd's {@code --max-request-bytes})
  * @param maxTxnOps operations in a transaction (etcd's {@code --max-txn-ops})
  * @param maxConcurrentStreams HTTP/2 streams open at once on one connection
  */
 public record RequestLimits(int maxRequestBytes, int maxTxnOps, long maxConcurrentStreams) {
 
-    /** What a gRPC message may be larger than the request in it, as in etcd. */
+    /** The bytes by which a gRPC message may exceed {@code --max-request-bytes}, as in etcd. */
     public static final int GRPC_OVERHEAD_BYTES = 512 * 1024;
 
     /** etcd's defaults. */
@@ -29,12 +29,11 @@ public record RequestLimits(int maxRequestBytes, int maxTxnOps, long maxConcurre
         }
     }
 
-    /** The same with another limit on streams. */
     public RequestLimits withMaxConcurrentStreams(long streams) {
         return new RequestLimits(maxRequestBytes, maxTxnOps, streams);
     }
 
-    /** The largest gRPC message that is read at all. */
+    /** Returns the size of the largest gRPC message that the transport accepts. */
     public int maxMessageBytes() {
         return maxRequestBytes + GRPC_OVERHEAD_BYTES;
     }

@@ -10,9 +10,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps gRPC clients from using an HTTP/2 connection. They wait for the server's SETTINGS frame, whereas curl and browsers send their
- * request at once. So that frame is held back until such a request arrives, and otherwise the connection is closed. Confined to the event
- * loop.
+ * Keeps gRPC clients from using an HTTP/2 connection. They wait for the server's SETTINGS frame, whereas curl and
+ * browsers send their request at once. So that frame is held back until a non-gRPC request arrives, and the connection
+ * is closed if none arrives in time. Confined to the event loop.
  */
 final class SettingsGate extends ChannelOutboundHandlerAdapter {
 

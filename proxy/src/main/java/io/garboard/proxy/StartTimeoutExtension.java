@@ -5,11 +5,11 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps systemd from timing out the start of a {@code Type=notify} unit until this is closed, and for a while after. */
+/** Keeps extending systemd's start timeout for a {@code Type=notify} unit, until it is closed. */
 public final class StartTimeoutExtension implements AutoCloseable {
     private static final long INTERVAL_MILLIS = 10_000;
 
-    /** The last one leaves the rest of the startup more than systemd's default of 90 s. */
+    /** Two minutes, so that the last extension leaves the rest of the startup more than systemd's default of 90 s. */
     private static final String EXTEND = "EXTEND_TIMEOUT_USEC=" + TimeUnit.MINUTES.toMicros(2);
 
     private final CountDownLatch closed = new CountDownLatch(1);
@@ -28,7 +28,7 @@ public final class StartTimeoutExtension implements AutoCloseable {
     private void extend(String socket, long intervalMillis) {
         try {
             while (SystemdNotification.send(socket, EXTEND) && !closed.await(intervalMillis, TimeUnit.MILLISECONDS)) {
-                // Each message counts from when it is received.
+                // systemd counts each extension from the time it receives the message.
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -14,7 +14,7 @@ import java.io.IOException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Holds the metrics URLs during long work before the member starts: alive, and not ready. */
+/** Serves the metrics URLs during long work before the member starts: liveness probes pass, readiness probes fail. */
 public final class StartupProbes implements AutoCloseable {
     private static final int MAX_CONNECTIONS = 64;
 
@@ -26,7 +26,7 @@ public final class StartupProbes implements AutoCloseable {
         this(config, () -> activity, null);
     }
 
-    /** The same with a reason that changes, and with metrics to serve. */
+    /** Starts listening. Readiness probes get the current {@code activity} as their reason; metrics are optional. */
     public StartupProbes(ProxyConfig config, Supplier<String> activity, @Nullable MetricsScrape metrics)
             throws IOException {
         try {
@@ -48,7 +48,7 @@ public final class StartupProbes implements AutoCloseable {
             if (metrics != null && ctx.path().equals("/metrics")) {
                 return HttpResponse.of(HttpStatus.OK, HttpEndpoints.PROMETHEUS, metrics.scrape());
             }
-            // kubeadm's liveness probe before /livez.
+            // The liveness probe that kubeadm used before it switched to /livez.
             if (ctx.path().equals("/health") && "true".equals(ctx.queryParam("serializable"))) {
                 return HttpResponse.of("{\"health\":\"true\",\"reason\":\"\"}");
             }

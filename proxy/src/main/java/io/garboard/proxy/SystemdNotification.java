@@ -11,7 +11,7 @@ import java.util.Objects;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** sd_notify(3), for units of {@code Type=notify} such as etcd's. On Netty, since the JDK has no unix datagram sockets. */
+/** Implements sd_notify(3) for {@code Type=notify} units. Uses Netty, since the JDK has no unix datagram sockets. */
 public final class SystemdNotification {
     private static final Logger LOG = LoggerFactory.getLogger(SystemdNotification.class);
 
@@ -22,7 +22,7 @@ public final class SystemdNotification {
         var unused = send(socket, "READY=1");
     }
 
-    /** Returns whether it was sent. */
+    /** Sends the state to systemd, and returns whether that succeeded. */
     static boolean send(String socket, String state) throws InterruptedException {
         EventLoops loop = new EventLoops(1, "garboard-notify");
         try {

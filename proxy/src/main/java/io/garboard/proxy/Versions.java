@@ -1,10 +1,4 @@
 package io.garboard.proxy;
 
-/**
- * The versions of etcd that this member stands for, as {@code /version} and the metrics name them.
- *
- * @param server e.g. {@code 3.7.1}
- * @param cluster e.g. {@code 3.7.0}
- * @param storage e.g. {@code 3.7.0}
- */
+/** The etcd versions, such as {@code 3.7.1}, that this member reports in {@code /version} and in its metrics. */
 public record Versions(String server, String cluster, String storage) {}

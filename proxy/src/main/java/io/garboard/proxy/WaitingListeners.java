@@ -28,11 +28,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves the overview on the client and console URLs of a member that waits to start. Probes get 503. gRPC and JSON clients get no
- * usable connection, so that they turn to another member.
+ * Serves the status overview on the client and console URLs of a member that waits to start. Probes get 503. gRPC and
+ * JSON clients get no usable connection, so that they fail over to another member.
  */
 public final class WaitingListeners implements AutoCloseable {
-    /** Answered in protobuf on the client URLs, and in JSON on the console's. */
+    /** The path of the status overview: served as protobuf on the client URLs, and as JSON on the console URLs. */
     public static final String OVERVIEW = "/v3/console/overview";
 
     private static final int MAX_CONNECTIONS = 256;
@@ -47,14 +47,14 @@ public final class WaitingListeners implements AutoCloseable {
         this.overview = overview;
         try {
             tls = config.tls() == null ? null : new ReloadingTls(config.tls());
-            // A shared port would lose connections to this listener.
+            // With SO_REUSEPORT, this listener would take connections from the process that shares the port.
             listen(
                     config.reusePort() ? List.of() : config.clientUrls(),
                     server -> server.childChannelPipelineCustomizer(pipeline -> pipeline.addFirst(new SettingsGate()))
                             .service(OVERVIEW, new AccessControl(this::answerCommand, config.access()))
                             .withRoute(route -> route.pathPrefix("/v3/")
                                     .pathPrefix("/v3beta/")
-                                    // Otherwise Armeria responds to a large request with 413.
+                                    // Disable the length limit, or Armeria would respond to a large request with 413.
                                     .maxRequestLength(0)
                                     .build((ctx, request) -> disconnect(ctx)))
                             .serviceUnder("/", (ctx, request) -> unavailable())
@@ -104,10 +104,10 @@ public final class WaitingListeners implements AutoCloseable {
                 HttpStatus.SERVICE_UNAVAILABLE, "This member is waiting to start. garboard status says why.");
     }
 
-    /** Patroni tries another member only after a connection error, and stays with one that responds with 503. */
+    /** Closes the connection, because Patroni fails over only after a connection error, not after a 503. */
     private static HttpResponse disconnect(ServiceRequestContext ctx) {
         Channel channel = Objects.requireNonNull(ctx.log().partial().channel());
-        // Below the HTTP/2 handler, which would wait for this request to finish.
+        // Bypass the HTTP/2 handler, which would wait for this request to finish before closing.
         var unused = channel.pipeline().firstContext().close();
         return unavailable();
     }

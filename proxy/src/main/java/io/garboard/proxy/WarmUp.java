@@ -11,12 +11,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Loads what opening the listeners needs, ahead of time. Most of a start is spent on the network library's classes, and
- * none of them depends on the configuration: loaded by a thread of its own, they are there once flags, logging and plug-ins
- * have been dealt with.
+ * Preloads Armeria's and Netty's classes on a background thread, while flags, logging and plug-ins are set up. Loading
+ * these classes takes most of the startup time, and does not depend on the configuration.
  *
- * <p>Whoever uses the network library has to {@link #await} first. The static initializers of its classes need each other,
- * so two threads that enter from different ends may wait for each other for ever.
+ * <p>Call {@link #await} before using Armeria or Netty. Their static initializers depend on each other, so two threads
+ * that initialize them in different orders can deadlock.
  */
 public final class WarmUp {
 
@@ -43,7 +42,7 @@ public final class WarmUp {
         return warmUp;
     }
 
-    /** Waits until all is loaded. Warns if the native transport could not be: what serves instead is Java's. */
+    /** Waits until loading is done. Warns if the native transport or native cryptography failed to load. */
     public void await() throws InterruptedException {
         thread.join();
         if (Flags.transportType() == TransportType.NIO) {

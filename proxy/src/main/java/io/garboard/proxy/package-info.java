@@ -1,9 +1,9 @@
 /**
- * The network face of one member: etcd's API over gRPC and in JSON, its HTTP endpoints and metrics, over TCP and unix
- * sockets, plain or TLS.
+ * The network layer of a member: etcd's API over gRPC and JSON, the HTTP endpoints and metrics, over TCP and unix
+ * sockets, with or without TLS.
  *
- * <p>Starting points: {@link io.garboard.proxy.ProxyServer} and {@link io.garboard.proxy.ProxyConfig}. Everything
- * behind a request is {@link io.garboard.core.service.Member}; no Armeria, Netty or gRPC type leaves this module.
+ * <p>Start at {@link io.garboard.proxy.ProxyServer} and {@link io.garboard.proxy.ProxyConfig}. Requests are executed by
+ * a {@link io.garboard.core.service.Member}, which sees no Armeria, Netty or gRPC type.
  */
 @NullMarked
 package io.garboard.proxy;

@@ -5,7 +5,7 @@ import io.garboard.proxy.call.Methods;
 
 /** A service that the server adds to the client API, such as the console's. */
 public interface ApiExtension {
-    /** The KV service that clients are to use in place of the member's. */
+    /** Returns the KV service that serves clients, which may wrap the member's. */
     default KvService decorate(KvService kv) {
         return kv;
     }

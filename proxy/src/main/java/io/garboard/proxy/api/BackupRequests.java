@@ -10,20 +10,20 @@ import io.grpc.Status;
 import java.io.IOException;
 
 /**
- * {@code garboard.backup.v1.Backup/Now}, see {@link TextMethods}: saves everything, and answers when the store has it.
- * For whoever may save a snapshot: every client, or root alone where authentication is on.
+ * Serves {@code garboard.backup.v1.Backup/Now} (see {@link TextMethods}): makes a full backup, and responds once it is
+ * stored. As with snapshots, only root may call it if authentication is enabled.
  */
 public final class BackupRequests {
 
-    /** The method with its service. */
+    /** The full gRPC method name. */
     public static final String NOW = "garboard.backup.v1.Backup/Now";
 
-    /** Saves everything. */
+    /** Makes a full backup. */
     @FunctionalInterface
     public interface Operation {
 
         /**
-         * Returns what was saved, for people; blocks until then.
+         * Blocks until the backup is stored, and returns a human-readable description of it.
          *
          * @throws IOException with the reason if nothing was saved
          */
@@ -32,7 +32,6 @@ public final class BackupRequests {
 
     private BackupRequests() {}
 
-    /** Binds the method. */
     public static void bind(Methods methods, AuthService users, Operation now) {
         TextMethods.bind(methods, NOW, (context, reply) -> {
             EtcdError refusal = users.refusesAdministration(context);

@@ -4,13 +4,13 @@ import io.garboard.etcd.wire.WatchResponse;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Holds a watch stream back for a moment after an event went to many of its watchers. A client spends far more on a response
- * than on an event in it, and its HTTP/2 window is too large to tell the server that it is behind. During the pause further
- * events wait in the stream's queue, where they are merged. A lone event never waits, nor does a stream with one watcher.
+ * Pauses a watch stream briefly after an event went to many of its watchers, so that further events are merged in the
+ * stream's queue. A client spends far more CPU per response than per event, and its HTTP/2 window is too large to
+ * provide backpressure. An isolated event is never delayed, nor is a stream with one watcher.
  */
 final class FanOutPace {
 
-    /** What etcd's Go client needs for a response while it serves a few streams. */
+    /** The time that etcd's Go client takes to process one response while it serves a few streams. */
     private static final long RESPONSE_NANOS = 40_000;
 
     private static final long PAUSE_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(5);
@@ -20,7 +20,7 @@ final class FanOutPace {
     private long drainedNanos;
     private boolean drained;
 
-    /** The queue has nothing more for now. */
+    /** Records that the stream's response queue is empty. */
     void drained(long nowNanos) {
         if (!drained) {
             drained = true;

@@ -9,9 +9,8 @@ import io.grpc.health.v1.HealthCheckResponse;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 
 /**
- * gRPC's standard health service. As in etcd, the one service it knows is the empty name, which stands for all, and which
- * serves as long as there is somebody to answer. A watch tells the state once: the end of the stream is the only change
- * there can be.
+ * gRPC's standard health service. As in etcd, it knows only the empty service name, which stands for the whole server
+ * and is always SERVING. A Watch call therefore sends the status only once.
  */
 final class HealthExchange extends StreamExchange<HealthCheckRequest, HealthCheckResponse> {
 
@@ -36,7 +35,7 @@ final class HealthExchange extends StreamExchange<HealthCheckRequest, HealthChec
         send(request.getService().isEmpty() ? SERVING : UNKNOWN);
     }
 
-    /** The one question of method Check. */
+    /** Serves the unary Check method. */
     static void check(RequestContext context, HealthCheckRequest request, Reply<HealthCheckResponse> reply) {
         if (request.getService().isEmpty()) {
             reply.succeed(SERVING);

@@ -8,8 +8,8 @@ import io.garboard.proxy.call.StreamExchange;
 import io.grpc.Status;
 
 /**
- * One stream of lease renewals, answered one after another: the next request is read when the last answer has room, so
- * nothing piles up. An error ends the stream, as in etcd.
+ * One LeaseKeepAlive stream. Renewals are served one at a time: the next request is read only after the last response
+ * is sent and the stream is writable, so nothing piles up. An error ends the stream, as in etcd.
  */
 final class KeepAliveExchange extends StreamExchange<LeaseKeepAliveRequest, LeaseKeepAliveResponse> {
 
@@ -23,7 +23,10 @@ final class KeepAliveExchange extends StreamExchange<LeaseKeepAliveRequest, Leas
         this.lease = lease;
     }
 
-    /** A stalled member still forwards renewals, and may be the only endpoint that keeps the lease alive. */
+    /**
+     * Fails over only for lack of a leader. A stalled member still forwards renewals, and may be the only endpoint that
+     * keeps the lease alive.
+     */
     @Override
     protected boolean needsAnotherMember() {
         return shouldFailOverForLeader();

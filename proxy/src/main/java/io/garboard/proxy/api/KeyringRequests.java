@@ -10,12 +10,11 @@ import io.garboard.proxy.call.UnaryHandler.Reply;
 import io.grpc.Status;
 
 /**
- * {@code garboard.keyring.v1.Keyring}: Status, StatusJson, RotateKek and RotateDek, see {@link TextMethods}. For
- * callers with {@link Role#KEYRING_ADMINISTRATOR}. The calls wait for the key service, so they run on the threads for that.
+ * Serves {@code garboard.keyring.v1.Keyring} (see {@link TextMethods}) to callers with
+ * {@link Role#KEYRING_ADMINISTRATOR}. The calls wait for the key service, so {@link BlockingRequests} runs them.
  */
 public final class KeyringRequests {
 
-    /** The service's name. */
     public static final String SERVICE = "garboard.keyring.v1.Keyring";
 
     private interface Operation {

@@ -25,16 +25,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes requests to the member's KV service if their form is right. Of a transaction: operations well formed and not too
- * many, and no key written twice; a nested one may use only what its parent leaves of the number of operations. Any thread.
+ * Validates KV requests, and passes the valid ones to the member's KV service. A transaction must have well-formed
+ * operations, stay within the operation limit, and write no key twice. A nested transaction gets only the part of the
+ * limit that its parent leaves. Thread-safe.
  *
  * <p>Source: etcd's {@code server/etcdserver/api/v3rpc/key.go}.
  */
 final class KvRequests implements KvService {
 
     /**
-     * Tag (2), length (1), tag of the id (1), a 64-bit id as a varint (10 at most, 9 or 10 in practice), tag of the request
-     * (1).
+     * The bytes that etcd's Raft command adds to a request: the header's tag (2) and length (1), the id's tag (1), the
+     * 64-bit id as a varint (10 at most, 9 or 10 in practice), and the request's tag (1).
      */
     private static final int COMMAND_HEADER_BYTES = 15;
 
@@ -55,7 +56,7 @@ final class KvRequests implements KvService {
         }
     }
 
-    /** The same for an answer that may be long. */
+    /** Serves a Range whose response may be large, writing its rows into the transport's buffer if there is one. */
     void rangeBuffered(RequestContext context, RangeRequest request, Reply<RangeResponse> reply) {
         if (refuse(checkRange(request), reply)) {
             return;
@@ -124,7 +125,7 @@ final class KvRequests implements KvService {
         return true;
     }
 
-    // ---- the form of requests, in etcd's order and with its answers; null for one that may go on ----
+    // ---- validation, in etcd's order and with etcd's errors; null means valid ----
 
     static @Nullable EtcdError checkRange(RangeRequest request) {
         if (request.getKey().isEmpty()) {
@@ -150,8 +151,8 @@ final class KvRequests implements KvService {
     }
 
     /**
-     * etcd's limit on what one command may add to the log: its encoded form, with a header that holds the request's id. The
-     * header is counted here too, so that the last request that fits is the same one.
+     * Checks etcd's limit on the encoded size of one Raft command. etcd's command header is counted too, so that the
+     * largest accepted request is the same as in etcd.
      */
     static @Nullable EtcdError checkCommandSize(int requestBytes, int maxBytes) {
         int encoded = COMMAND_HEADER_BYTES + CodedOutputStream.computeUInt32SizeNoTag(requestBytes) + requestBytes;
@@ -160,7 +161,7 @@ final class KvRequests implements KvService {
 
     static @Nullable EtcdError checkTxn(TxnRequest txn, int maxOps) {
         EtcdError error = checkOps(txn, maxOps);
-        // Overlaps come last: their cost is only worth paying for a transaction of bounded size.
+        // Check for duplicate keys last: it is expensive, so the transaction's size must be bounded first.
         return error != null || !writesTwice(txn) ? error : EtcdError.DUPLICATE_KEY;
     }
 

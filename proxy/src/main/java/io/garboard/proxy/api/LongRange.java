@@ -12,7 +12,7 @@ import io.garboard.proxy.call.RowBuffer;
 import io.garboard.proxy.call.UnaryHandler.Reply;
 import java.util.List;
 
-/** Serves a Range of any size in bounded memory. What its {@link RowBuffer} drops is read again, at the same revision. */
+/** Serves a Range of any size in bounded memory. Rows that its buffer drops are read again at the same revision. */
 record LongRange(
         KvService kv, RequestContext context, RangeRequest request, RowBuffer buffer, Reply<RangeResponse> reply) {
 
@@ -32,7 +32,7 @@ record LongRange(
         }
     }
 
-    /** The store could not produce the response in one piece. */
+    /** Reads the range page by page to learn its size, because the store could not produce it in one piece. */
     private void measureByPages() {
         buffer.clear();
         measure(new RangeReader(kv, context, request, PART_BYTES));
@@ -57,7 +57,7 @@ record LongRange(
 
     private void respond(RangeResponse response) {
         RangeResponse tail = response;
-        // Rows that came on the heap are sent in one piece only while there is room for that.
+        // Rows returned on the heap are sent in one piece only if there is enough memory for that.
         int sizeBytes = response.getSerializedSize();
         if (sizeBytes > WHOLE_BYTES_MAX
                 || (sizeBytes > PART_BYTES && !context.room().isFree(true, () -> {}))) {
@@ -80,7 +80,10 @@ record LongRange(
                                 callback.map(none -> rest.isDone()), EtcdError.COMPACTED, () -> compacted(callback))));
     }
 
-    /** A client that asked for the current revision expects no such error, and retries UNAVAILABLE. */
+    /**
+     * Fails a range whose revision was compacted while it was sent. A client that asked for the current revision
+     * expects no compaction error, so it gets UNAVAILABLE, which it retries.
+     */
     private void compacted(ResponseCallback<?> callback) {
         if (request.getRevision() > 0) {
             callback.fail(EtcdError.COMPACTED);

@@ -13,7 +13,7 @@ import io.garboard.etcd.rpc.HashRequest;
 import io.garboard.etcd.rpc.HashResponse;
 import io.garboard.proxy.metrics.Durations;
 
-/** Measures how long the member takes for maintenance that reads or moves much. Any thread. */
+/** Records the durations of Hash, HashKV and Defragment calls. Thread-safe. */
 record MaintenanceDurations(MaintenanceService maintenance, Durations durations) {
 
     void hash(RequestContext context, HashRequest request, ResponseCallback<HashResponse> callback) {
@@ -33,7 +33,7 @@ record MaintenanceDurations(MaintenanceService maintenance, Durations durations)
         maintenance.defragment(context, request, new Timed<>(callback, ended));
     }
 
-    /** Reports how long the member took, and passes its answer on. */
+    /** Records a call's duration, and forwards its result to the wrapped callback. */
     private static final class Timed<T> implements ResponseCallback<T> {
 
         private final ResponseCallback<T> callback;

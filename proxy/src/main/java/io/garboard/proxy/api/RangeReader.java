@@ -21,12 +21,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class RangeReader {
 
-    /** Appended to a key, it makes the next one there can be. */
+    /** Appending this to a key gives the smallest key after it. */
     private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
     private static final int FIRST_KEYS = 10;
     private static final int KEYS_MAX = 1 << 20;
-    /** A member returns up to so many rows without using the buffer. */
+    /** A member returns up to this many rows in the response itself, without using the caller's buffer. */
     private static final int FEW_KEYS = 32;
 
     private static final int KEYS_AHEAD = 8192;
@@ -37,7 +37,7 @@ final class RangeReader {
     private final RangeRequest range;
     private final int targetBytes;
 
-    /** The header, count and more of the whole range; null before the first page. */
+    /** The header, count and more fields for the whole range; null before the first page. */
     private @Nullable RangeResponse summary;
 
     private ByteString nextKey;
@@ -45,12 +45,12 @@ final class RangeReader {
     private int pageKeys = FIRST_KEYS;
     private int limitBytes;
 
-    /** The average of the last page. */
+    /** The average row size in the last page. */
     private long rowBytes = 1;
 
-    /** Whether pages come from an upstream etcd, which walks to the end of the range for each to count it. */
+    /** Whether pages come from an upstream etcd, which scans to the end of the range to compute each page's count. */
     private boolean isCountCostly;
-    /** The keys from {@link #nextKey} on, as far as they are known. They let a page's range end with the page. */
+    /** Prefetched keys from {@link #nextKey} on. They give each page a tight range end, which keeps counting cheap. */
     private List<ByteString> keysAhead = List.of();
     /** Falls to what fitted, so that long keys are not fetched only to be dropped. */
     private int keysAheadMax = KEYS_AHEAD;
@@ -65,7 +65,7 @@ final class RangeReader {
         this.leftRows = range.getLimit() > 0 ? range.getLimit() : Long.MAX_VALUE;
     }
 
-    /** Continues with the rows that {@code rows} dropped of a whole response, whose other fields are {@code whole}. */
+    /** Positions this reader at the first row that {@code rows} dropped from the response {@code whole}. */
     void continueAfter(RangeResponse whole, RowBuffer rows) {
         summary = whole;
         nextKey = rows.lastKeptKey().concat(ZERO);
@@ -73,7 +73,7 @@ final class RangeReader {
         pageKeys = (int) Math.max(1, Math.min(KEYS_MAX, targetBytes * rows.droppedRows() / rows.droppedBytes()));
     }
 
-    /** Makes the next page smaller than the target size. It still has at least one row. */
+    /** Limits the next page to {@code bytes} instead of the target size. The page still has at least one row. */
     void limitNextPage(int bytes) {
         limitBytes = bytes;
     }
@@ -115,7 +115,7 @@ final class RangeReader {
             page.setLimit(keys);
         }
         if (summary != null) {
-            // The first page has waited for the member to be up to date, so it has the rest of that revision.
+            // The first page has waited for the member to reach this revision, so later pages can be serializable.
             page.setSerializable(true)
                     .setRevision(
                             range.getRevision() > 0
@@ -185,7 +185,7 @@ final class RangeReader {
         return List.of();
     }
 
-    /** Moves past so many rows, of a page that had {@code pageBytes}. */
+    /** Advances past {@code rows} rows, and adapts the keys per page to the last page's size, {@code pageBytes}. */
     private void advance(int rows, long pageBytes, ByteString lastKey) {
         leftRows = rows == 0 ? 0 : leftRows - rows;
         nextKey = lastKey.concat(ZERO);
@@ -198,7 +198,7 @@ final class RangeReader {
         rowBytes = Math.max(1, pageBytes / Math.max(1, rows));
     }
 
-    /** Adds rows that came on the heap. If direct memory has run out, it fails the callback and returns false. */
+    /** Copies heap rows into the buffer. If direct memory has run out, fails the callback and returns false. */
     static boolean add(List<ByteString> rows, RowBuffer buffer, ResponseCallback<?> callback) {
         try {
             rows.forEach(buffer::add);
@@ -209,7 +209,7 @@ final class RangeReader {
         }
     }
 
-    /** Runs {@code instead} in place of failing with one error. */
+    /** A callback wrapper that runs {@code instead} on the error {@code handled}, and forwards all other results. */
     record OnError<T>(ResponseCallback<T> callback, EtcdError handled, Runnable instead)
             implements ResponseCallback<T> {
         @Override

@@ -16,8 +16,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One range, sent in chunks that together, merged in order, are what Range would have answered. The next chunk is read when the
- * last has left, so one is held at a time. Header, count and more come with the last chunk alone.
+ * Sends one range in chunks that, merged in order, equal Range's response. The next chunk is read once the last is
+ * sent, so only one is in memory at a time. Only the last chunk has the header, count and more fields.
  *
  * <p>Source: RangeStream of etcd 3.7 ({@code server/etcdserver/v3_server.go}).
  */
@@ -29,7 +29,7 @@ final class RangeStreamExchange extends StreamExchange<RangeRequest, RangeStream
 
     private @Nullable RangeRequest request;
     private @Nullable RangeReader reader;
-    /** Of the chunk that is being read; null if the transport has none. */
+    /** The buffer for the chunk that is being read; null if the transport provides none. */
     private @Nullable RowBuffer buffer;
 
     private boolean begun;
@@ -61,8 +61,8 @@ final class RangeStreamExchange extends StreamExchange<RangeRequest, RangeStream
     }
 
     /**
-     * Only the first chunk of a linearizable range needs the other members. The Go client never repeats this call, so it waits out an
-     * election, and fails over only from a member that falls behind.
+     * Only the first chunk of a linearizable range needs the other members. The Go client never retries this call, so
+     * the call waits out an election, and fails over only from a member that falls behind.
      */
     @Override
     protected boolean needsAnotherMember() {

@@ -26,7 +26,7 @@ import io.garboard.proxy.metrics.Durations;
 import io.grpc.health.v1.HealthGrpc;
 import org.jspecify.annotations.Nullable;
 
-/** Which method is served by what: the table of all services. */
+/** Binds each method of the client API to its handler. */
 public final class ServedMethods {
 
     private ServedMethods() {}
@@ -34,7 +34,7 @@ public final class ServedMethods {
     /**
      * Binds the methods of a member.
      *
-     * @param clientKv its KV service, as clients are to have it
+     * @param clientKv the KV service that serves clients, which may wrap the member's
      * @param keyring null if nothing is encrypted
      */
     public static void bind(

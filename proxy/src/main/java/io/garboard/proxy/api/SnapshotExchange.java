@@ -11,7 +11,7 @@ import io.garboard.proxy.call.PolledExchange;
 import io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
-/** One client that saves the state. */
+/** One Maintenance.Snapshot stream. */
 final class SnapshotExchange extends PolledExchange<SnapshotRequest, SnapshotResponse> {
 
     private final MaintenanceService maintenance;
@@ -19,7 +19,7 @@ final class SnapshotExchange extends PolledExchange<SnapshotRequest, SnapshotRes
     private @Nullable SnapshotStream snapshot;
     private long startNanos;
 
-    /** {@code durations} gets the time of each that is saved to its end. */
+    /** @param durations records the duration of each completed snapshot */
     SnapshotExchange(Opening<SnapshotResponse> opening, MaintenanceService maintenance, DurationObserver durations) {
         super(opening);
         this.maintenance = maintenance;
@@ -31,7 +31,7 @@ final class SnapshotExchange extends PolledExchange<SnapshotRequest, SnapshotRes
         return true;
     }
 
-    /** Maintenance must still reach a sick member. */
+    /** Never fails over: an operator must be able to take a snapshot of an unhealthy member. */
     @Override
     protected boolean needsAnotherMember() {
         return false;

@@ -9,21 +9,21 @@ import io.grpc.MethodDescriptor;
 import io.grpc.protobuf.ProtoUtils;
 
 /**
- * What the command line asks of a member: methods from {@code google.protobuf.Empty} to
- * {@code google.protobuf.StringValue}, a text for people.
+ * Binds the gRPC methods that the command line calls to get text from a member. Each takes
+ * {@code google.protobuf.Empty} and returns {@code google.protobuf.StringValue}.
  */
 final class TextMethods {
 
     private TextMethods() {}
 
-    /** Answers a call, now or later. On an event loop: must not block. */
+    /** Responds to a call, immediately or later. Runs on an event loop, so it must not block. */
     @FunctionalInterface
     interface Handler {
 
         void handle(RequestContext context, Reply<StringValue> reply);
     }
 
-    /** Binds a method. {@code name}: with its service, as in {@code service/method}. */
+    /** Binds a method by its full name, as in {@code service/method}. */
     static void bind(Methods methods, String name, Handler handler) {
         MethodDescriptor<Empty, StringValue> method = MethodDescriptor.<Empty, StringValue>newBuilder()
                 .setType(MethodDescriptor.MethodType.UNARY)

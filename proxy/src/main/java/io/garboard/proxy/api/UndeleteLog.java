@@ -12,7 +12,7 @@ import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs a transaction of {@code garboard undelete} once it has succeeded, so only a permitted write leaves a line. */
+/** Logs each transaction of {@code garboard undelete} once it has succeeded, so refused writes are not logged. */
 record UndeleteLog(Caller caller, TxnRequest request, ResponseCallback<TxnResponse> callback)
         implements ResponseCallback<TxnResponse> {
     private static final Logger LOG = LoggerFactory.getLogger(UndeleteLog.class);

@@ -11,7 +11,6 @@ import io.garboard.proxy.metrics.WatchSendMetrics;
 import io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
-/** One watch stream. */
 final class WatchExchange extends PolledExchange<WatchRequest, WatchResponse> {
 
     private final WatchService watch;
@@ -83,7 +82,7 @@ final class WatchExchange extends PolledExchange<WatchRequest, WatchResponse> {
                 case CANCEL_REQUEST -> target.cancel(request.getCancelRequest().getWatchId());
                 case PROGRESS_REQUEST -> target.requestProgress();
                 case REQUESTUNION_NOT_SET -> {
-                    // etcd ignores what it does not know, rather than end the stream.
+                    // As in etcd, an unknown request type is ignored and does not end the stream.
                 }
             }
         }

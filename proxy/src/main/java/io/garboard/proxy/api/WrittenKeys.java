@@ -12,9 +12,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys that one branch of a transaction may put or delete, nested transactions included. A key may be put once, and not
- * be put where the branch deletes; deletions may overlap. Of a nested transaction only one branch runs, so its two branches
- * may put the same key.
+ * The keys that one branch of a transaction may put or delete, including nested transactions. A key may be put only
+ * once, and not within a range that the branch deletes; deletions may overlap. Only one branch of a nested transaction
+ * runs, so its two branches may put the same key.
  */
 final class WrittenKeys {
 
@@ -22,12 +22,12 @@ final class WrittenKeys {
     private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
     private final Set<ByteString> puts = new HashSet<>();
-    /** Where the ranges that are deleted begin and end. None touches another: nested transactions may have thousands. */
+    /** The deleted ranges, from start to end. Kept disjoint for fast lookup: nested transactions may have thousands. */
     private final TreeMap<ByteString, ByteString> deleted = new TreeMap<>(ORDER);
 
     private WrittenKeys() {}
 
-    /** Null if the branch would write a key twice. */
+    /** Returns the keys that the branch writes, or null if it would write a key twice. */
     static @Nullable WrittenKeys of(List<RequestOp> branch) {
         if (!worthChecking(branch)) {
             return new WrittenKeys();
@@ -51,7 +51,7 @@ final class WrittenKeys {
         return keys;
     }
 
-    /** A branch without a write, the common read-only one, has nothing to compare. */
+    /** Returns false for the common read-only branch, which cannot write a key twice. */
     private static boolean worthChecking(List<RequestOp> branch) {
         for (RequestOp op : branch) {
             if (!op.hasRequestRange()) {
@@ -92,8 +92,8 @@ final class WrittenKeys {
     }
 
     /**
-     * Compares bytes as they are, as etcd does: an end of "\0", which means everything from the key on when the delete
-     * runs, holds no key here. So a transaction may put a key and also delete from a smaller key on.
+     * Records a deleted range. As in etcd, the range end is compared literally: "\0", which means "all following keys"
+     * when the delete runs, gives an empty range here. So such a delete conflicts with no put.
      */
     private void addDelete(DeleteRangeRequest range) {
         ByteString key = range.getKey();
@@ -103,7 +103,7 @@ final class WrittenKeys {
         }
     }
 
-    /** Joins the range with those that it touches. */
+    /** Adds a deleted range, merging it with overlapping and adjacent ones. */
     private void addDeleted(ByteString from, ByteString to) {
         ByteString start = from;
         ByteString end = to;

@@ -1,6 +1,6 @@
 /**
- * The services that clients call: etcd's, gRPC's health check and the keyring's. Checks of a request's form are here; all
- * that depends on the state is the member's.
+ * The services that clients call: etcd's, gRPC's health check, the keyring and backups. This package validates the form
+ * of a request; the member makes all checks that depend on its state.
  *
  * <p>Starting point: {@link io.garboard.proxy.api.ServedMethods}.
  */

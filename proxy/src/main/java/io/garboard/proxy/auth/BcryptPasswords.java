@@ -4,10 +4,10 @@ import io.garboard.core.auth.PasswordHasher;
 import java.nio.charset.StandardCharsets;
 import org.springframework.security.crypto.bcrypt.BCrypt;
 
-/** bcrypt, as etcd hashes passwords: either reads what the other has written. Thread-safe. */
+/** Hashes passwords with bcrypt. The hashes are interchangeable with etcd's. Thread-safe. */
 public final class BcryptPasswords implements PasswordHasher {
 
-    /** The range of {@code --bcrypt-cost}. */
+    /** The minimum value of {@code --bcrypt-cost}. */
     public static final int COST_MIN = 4;
 
     public static final int COST_MAX = 31;
@@ -15,7 +15,7 @@ public final class BcryptPasswords implements PasswordHasher {
 
     private final int cost;
 
-    /** @param cost of new hashes: each more takes twice the time */
+    /** @param cost the bcrypt cost of new hashes; each increment doubles the hashing time */
     public BcryptPasswords(int cost) {
         this.cost = cost;
     }
@@ -32,7 +32,7 @@ public final class BcryptPasswords implements PasswordHasher {
             return BCrypt.checkpw(
                     password.getBytes(StandardCharsets.UTF_8), new String(hash, StandardCharsets.US_ASCII));
         } catch (IllegalArgumentException e) {
-            // No hash, as of a user whose password was made empty.
+            // Not a bcrypt hash, for example because the user's password was set to empty.
             return false;
         }
     }

@@ -109,7 +109,7 @@ record JwtKeys(@Nullable JWSSigner signer, JWSVerifier verifier) {
         return new JwtKeys(own == null ? null : ed, ed);
     }
 
-    /** On the JDK; the library's own needs Tink. */
+    /** Signs and verifies with the JDK's Ed25519, because Nimbus's implementation needs the Tink library. */
     private static final class Ed25519 extends BaseJWSProvider implements JWSSigner, JWSVerifier {
         private final PublicKey publicKey;
         private final @Nullable PrivateKey privateKey;

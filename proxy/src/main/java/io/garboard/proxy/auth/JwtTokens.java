@@ -25,16 +25,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * JSON web tokens with etcd's claims: {@code username}, {@code revision} of users and roles, {@code exp}. Members that have
- * the same key take each other's, and etcd's. A token is verified once, since that takes longer than most requests.
- * Thread-safe.
+ * JSON web tokens with etcd's claims: {@code username}, {@code revision} (of the auth store) and {@code exp}. Members
+ * and etcd servers with the same key accept each other's tokens. Verified tokens are cached, since verification takes
+ * longer than most requests. Thread-safe.
  *
  * <p>Source: etcd's {@code server/auth/jwt.go}.
  */
 public final class JwtTokens implements SignedTokens {
 
     private static final Logger LOG = LoggerFactory.getLogger(JwtTokens.class);
-    /** When the cached tokens take this much, all are verified anew. */
+    /** The cache of verified tokens is cleared when their total length exceeds this. */
     private static final long VERIFIED_CHARS_MAX = HeapShare.of(16 << 20);
 
     private final AtomicLong verifiedChars = new AtomicLong();
@@ -55,13 +55,13 @@ public final class JwtTokens implements SignedTokens {
     }
 
     /**
-     * Reads the keys.
+     * Creates an instance from the key files.
      *
-     * @param method EdDSA, RS256 to RS512, PS256 to PS512, ES256 to ES512, or HS256 to HS512, whose one key is the private one
-     * @param publicKey null if there is a private one
-     * @param privateKey null if tokens are to be verified only
-     * @param wallClock milliseconds since 1970
-     * @throws GeneralSecurityException saying what is wrong with the method or a key
+     * @param method EdDSA, or RS, PS, ES or HS with 256, 384 or 512; HS takes its secret from {@code privateKey}
+     * @param publicKey may be null if {@code privateKey} is given
+     * @param privateKey null if tokens are only verified
+     * @param wallClock milliseconds since the epoch
+     * @throws GeneralSecurityException if the method or a key is invalid
      */
     public static JwtTokens of(
             String method, @Nullable Path publicKey, @Nullable Path privateKey, Duration ttl, LongSupplier wallClock)
@@ -114,7 +114,7 @@ public final class JwtTokens implements SignedTokens {
     private @Nullable Verified read(String token) {
         try {
             SignedJWT signed = SignedJWT.parse(token);
-            // Whoever makes a token must not choose how it is verified.
+            // Accept only the configured algorithm: a token's header must not choose how it is verified.
             if (!signed.getHeader().getAlgorithm().equals(algorithm) || !signed.verify(keys.verifier())) {
                 return null;
             }

@@ -1,4 +1,4 @@
-/** Passwords and signed tokens, with the libraries that know about them. What they are for is in the core. */
+/** Password hashing (bcrypt) and signed tokens (JWT). The authentication logic that uses them is in raft-core. */
 @NullMarked
 package io.garboard.proxy.auth;
 

@@ -19,7 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.spi.LoggingEventBuilder;
 
-/** Logs who has changed access, taken a snapshot, failed to log in or been denied, and from where. Thread-safe. */
+/** The audit log of administrative calls, failed logins and denials, with user and address. Thread-safe. */
 final class AccessLog {
 
     private static final Logger LOG = LoggerFactory.getLogger(AccessLog.class);
@@ -28,7 +28,7 @@ final class AccessLog {
             ".*/(Authenticate|Auth(En|Dis)able|User(Add|Delete|ChangePassword|GrantRole|RevokeRole)"
                     + "|Role(Add|Delete|GrantPermission|RevokePermission)|Member(Add|Remove|Update|Promote)|Snapshot|Rotate[DK]ek)");
 
-    /** The fields of those requests that may be logged, and their names there. A password is not among them. */
+    /** Maps the request fields that may be logged to their names in the log. Passwords are never included. */
     private static final Map<String, String> TARGET_FIELDS = Map.of(
             "name", "target",
             "user", "target",
@@ -39,7 +39,7 @@ final class AccessLog {
             "key", "key",
             "range_end", "rangeEnd");
 
-    /** Outcomes of a login that say nothing about its password. */
+    /** The Authenticate statuses that do not mean rejected credentials, and so are not logged as failed logins. */
     private static final Set<Status.Code> NOT_REJECTED = Set.of(
             Status.Code.OK,
             Status.Code.FAILED_PRECONDITION,
@@ -52,7 +52,7 @@ final class AccessLog {
     static final int FAILURES_A_WINDOW = 20;
     private static final long WINDOW_SECONDS = 60;
 
-    /** A request that is logged when it ends. Its user is looked up before, since the request may change that user. */
+    /** A request to log when its call ends. The user is resolved first, since the request may change that user. */
     record Audited(String user, MessageLite request) {}
 
     private final Member member;
@@ -64,10 +64,10 @@ final class AccessLog {
         this(member, ProcessThreads.delayed(WINDOW_SECONDS, TimeUnit.SECONDS));
     }
 
-    /** {@code afterWindow} runs a task when the window that begins now is over. */
+    /** @param afterWindow runs each task after a delay of one rate-limit window */
     AccessLog(Member member, Executor afterWindow) {
         this.member = member;
-        // Each has its own limit, so that a flood of one kind hides no other.
+        // Each kind of failure has its own rate limit, so that a flood of one kind hides no other.
         this.logins = new Failures("login failed", afterWindow);
         this.denials = new Failures("access denied", afterWindow);
         this.changes = new Failures("administration failed, or its outcome is unknown", afterWindow);
@@ -81,7 +81,7 @@ final class AccessLog {
         return new Audited(userOf(context), request);
     }
 
-    /** Whether this text is one of etcd's refusals of a caller. */
+    /** Returns whether the text is one of etcd's errors for an unauthenticated or unauthorized caller. */
     static boolean isDenial(@Nullable String text) {
         return text != null
                 && (text.endsWith(": permission denied")

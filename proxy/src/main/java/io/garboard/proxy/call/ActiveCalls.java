@@ -17,7 +17,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/** The calls that a member serves: who is let in, how many are under way, and how all of them are ended. Any thread. */
+/** Admits a member's client calls, tracks those in flight, and ends them on shutdown or failover. Thread-safe. */
 public final class ActiveCalls {
 
     private static final String CLIENT_API_VERSION = "client-api-version";
@@ -36,7 +36,7 @@ public final class ActiveCalls {
     private volatile boolean stopping;
     private volatile boolean refusing;
 
-    /** @param warnNanos from which duration on a unary call is logged; 0 for never */
+    /** @param warnNanos the duration above which a call is logged as slow; 0 disables this log */
     public ActiveCalls(Member member, GrpcMetrics metrics, long warnNanos) {
         this.member = member;
         this.metrics = metrics;
@@ -53,13 +53,13 @@ public final class ActiveCalls {
         return lastId.incrementAndGet();
     }
 
-    // ---- who is let in ----
+    // ---- admission ----
 
     /**
-     * Asks of a call what etcd asks, in etcd's order: the member has not stopped, may serve it as a learner, understands
-     * the client's version header, and knows a leader if the client insists on one.
+     * Runs etcd's admission checks, in etcd's order. A call is refused if the member has stopped, is a learner that may
+     * not serve it, cannot decode the client's version header, or knows no leader although one is required.
      *
-     * @return null admits the call
+     * @return the status to refuse the call with, or null to admit it
      */
     @Nullable
     Status refusal(boolean stream, boolean servedByLearner, Exchange.Transport<?> client) {
@@ -81,17 +81,17 @@ public final class ActiveCalls {
         return refused == null ? null : GrpcErrors.status(refused);
     }
 
-    /** Runs {@code next} once the member knows what the caller's token stands for; nearly always at once. */
+    /** Runs {@code next} once the member can resolve the caller's auth token, which is nearly always immediately. */
     void awaitToken(RequestContext context, Runnable next) {
         member.auth().awaitToken(context, next);
     }
 
-    /** Whether the client insists on a leader, and this member serves but knows none. */
+    /** Returns whether the client requires a leader, and this member knows none and is not stopping. */
     boolean lacksLeader(Exchange.Transport<?> client) {
         return !stopping && !member.hasLeader() && requiresLeader(client);
     }
 
-    /** Whether this member cannot serve, and the client is etcd's Go client, which alone sends its version. */
+    /** Returns whether this member is unavailable and the caller is etcd's Go client, which alone sends its version. */
     boolean suggestsFailover(Exchange.Transport<?> client) {
         return !member.unavailability().isEmpty() && isGoClient(client);
     }
@@ -121,7 +121,7 @@ public final class ActiveCalls {
         return "true".equals(client.header(REQUIRE_LEADER));
     }
 
-    /** Header values arrive as one char a byte. */
+    /** Returns whether a header value, which holds one byte per char, is valid UTF-8. */
     private static boolean isUtf8(String value) {
         for (int i = 0; i < value.length(); i++) {
             if (value.charAt(i) >= 0x80) {
@@ -140,7 +140,7 @@ public final class ActiveCalls {
         }
     }
 
-    // ---- calls under way ----
+    // ---- calls in flight ----
 
     void unaryBegins() {
         unaryBegun.increment();
@@ -155,12 +155,12 @@ public final class ActiveCalls {
     }
 
     long unaryUnderWay() {
-        // In this order: a call that ends in between is still counted, so 0 is never claimed too early.
+        // Read the ended count first: a call that ends in between is still counted, so 0 is never returned too early.
         long done = unaryEnded.sum();
         return unaryBegun.sum() - done;
     }
 
-    /** Which error a write gets whose time is over while it is on its way through the log. */
+    /** Returns the status for a write that times out while Raft is replicating it. */
     Status timeout(long startedNanos) {
         return GrpcErrors.status(member.timeoutCause(System.nanoTime() - startedNanos));
     }
@@ -169,7 +169,7 @@ public final class ActiveCalls {
         return metrics.resources();
     }
 
-    /** Adds a stream. An endless one ends at once if the member stops. */
+    /** Registers a stream. If the member is stopping, a stream that is not finite is ended immediately. */
     void add(StreamExchange<?, ?> stream) {
         streams.add(stream);
         if (stopping) {
@@ -181,9 +181,9 @@ public final class ActiveCalls {
         streams.remove(stream);
     }
 
-    // ---- how they are ended ----
+    // ---- ending calls ----
 
-    /** To be called when no leader has been known for so long that streams which need one are ended. */
+    /** Ends the streams that require a leader. Call once the member has had no leader for too long. */
     public void leaderLost() {
         for (StreamExchange<?, ?> stream : streams) {
             if (stream.requiresLeader()) {
@@ -192,18 +192,18 @@ public final class ActiveCalls {
         }
     }
 
-    /** Ends the streams that are better off on another member. */
+    /** Ends the streams that this unavailable member cannot serve, so that their clients try another. */
     public void failOverStreams() {
         streams.forEach(StreamExchange::checkFailover);
     }
 
-    /** The first step of a stop: ends the endless streams, also those that come later. Other calls are still served. */
+    /** Starts a shutdown by ending long-lived streams, also those opened later. Other calls are still served. */
     public void endStreams() {
         stopping = true;
         streams.forEach(StreamExchange::memberStops);
     }
 
-    /** Refuses new calls and ends the endless streams; completes when the last unary call has been answered. */
+    /** Refuses new calls and ends long-lived streams. The future completes when the last unary call has ended. */
     public CompletableFuture<Void> drain() {
         refusing = true;
         endStreams();

@@ -18,7 +18,7 @@ final class Backpressure {
         };
     }
 
-    /** Whether the connection can buffer another response. If not, {@code onWritable} follows. */
+    /** Returns whether the connection can buffer another response. If not, {@code onWritable} is called later. */
     boolean isWritable() {
         paused = paused || !connection.isFree(false, resume);
         return !paused;
@@ -32,8 +32,9 @@ final class Backpressure {
     }
 
     /**
-     * A chunk beyond the stream's window stays in memory while its reader pauses. Only a few of a connection's streams may send one.
-     * The others stay well within their windows, since an unsent tail would keep the whole chunk's memory.
+     * Returns the size of the stream's next chunk. A chunk larger than the flow-control window stays in memory while
+     * the client is not reading, so only a few streams per connection may send one. The others stay well within their
+     * windows, since an unsent tail would retain the whole chunk.
      */
     int nextChunkBytes(int wantedBytes, int windowBytes) {
         endReadAhead();

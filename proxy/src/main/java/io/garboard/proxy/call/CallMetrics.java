@@ -7,21 +7,21 @@ import io.garboard.proxy.metrics.ResourceMetrics;
 import io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
-/** Counts and times one call from its admission, so that a slow upload is not the server's time. Confined to the event loop. */
+/** One call's metrics, timed from admission so that a slow upload does not count. Confined to the event loop. */
 final class CallMetrics {
     private final GrpcMethodMetrics method;
     private final ResourceMetrics resources;
     private boolean started;
     private long startedNanos;
 
-    /** Null unless it is a KV request. */
+    /** The operation and key prefix of a KV request; null for other requests. */
     @Nullable
     KvTarget target;
 
     long receivedBytes;
     long sentBytes;
 
-    /** Spent in the connection's queue before the member got the request. */
+    /** The time that the request waited in the connection's queue before the member got it. */
     long queuedNanos;
 
     CallMetrics(GrpcMethodMetrics method, ResourceMetrics resources) {

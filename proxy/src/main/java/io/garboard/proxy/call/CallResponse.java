@@ -8,26 +8,24 @@ import io.grpc.Status;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/**
- * What goes back to the client of a call over HTTP: messages, and a status. Confined to the connection's event loop.
- */
+/** The Armeria response of one call: messages, then a status. Confined to the connection's event loop. */
 abstract class CallResponse {
 
     abstract HttpResponse http();
 
-    /** Whether the message before has left. */
+    /** Returns whether the previous message has been written. */
     abstract boolean isReady();
 
-    /** Takes over {@code message}, which is in its frame. */
+    /** Sends a message that is already framed, and takes ownership of it. */
     abstract void send(HttpData message);
 
-    /** Called once, and nothing after it. */
+    /** Ends the response with a status. No message or status may follow. */
     abstract void end(Status status);
 
-    /** In place of {@link #end}: there is nobody to be told. */
+    /** Called instead of {@link #end} when the client has canceled or disconnected. */
     abstract void abort(Throwable cause);
 
-    /** One message and its status, given to the HTTP library as a whole, which costs it less. */
+    /** A single message and its status, passed to Armeria as one response, which is cheaper than streaming. */
     static final class Whole extends CallResponse {
         private final ResponseFraming framing;
         private final CompletableFuture<HttpResponse> outcome = new CompletableFuture<>();
@@ -64,12 +62,12 @@ abstract class CallResponse {
         }
     }
 
-    /** Any number of messages. */
+    /** A response that streams any number of messages. */
     static final class Streamed extends CallResponse {
         private final ResponseFraming framing;
         private final PiecewiseResponse pieces;
 
-        /** @param messageLeft called whenever a message has left */
+        /** @param messageLeft called after each message has been written */
         Streamed(ResponseFraming framing, ClientConnection connection, Runnable messageLeft) {
             this.framing = framing;
             this.pieces = new PiecewiseResponse(connection, messageLeft);

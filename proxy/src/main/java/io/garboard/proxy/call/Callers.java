@@ -14,12 +14,12 @@ import java.util.Set;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
-/** Finds out who is behind the connection that a request came by. Thread-safe. */
+/** Identifies the caller of a request from its connection's certificate and address. Thread-safe. */
 public final class Callers {
 
     private final Set<String> keyringAdministrators;
 
-    /** @param keyringAdministrators common names of certificates */
+    /** @param keyringAdministrators the certificate common names that may administer the keyring */
     public Callers(Set<String> keyringAdministrators) {
         this.keyringAdministrators = Set.copyOf(keyringAdministrators);
     }
@@ -34,7 +34,7 @@ public final class Callers {
     public ClientConnection connection(Channel channel) {
         return ClientConnection.of(channel, () -> {
             SslHandler tls = channel.pipeline().get(SslHandler.class);
-            // Whoever comes by a Unix socket has no address but that.
+            // A client on a Unix socket has no address of its own, so use the socket's path.
             SocketAddress address =
                     channel instanceof UnixChannel && !(channel.remoteAddress() instanceof InetSocketAddress)
                             ? channel.localAddress()

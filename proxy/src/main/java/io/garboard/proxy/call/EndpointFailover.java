@@ -7,8 +7,9 @@ import io.garboard.etcd.rpc.TxnRequest;
 import io.grpc.Status;
 
 /**
- * Sends etcd's Go client to another endpoint. That client repeats a write only after one particular error, which says that the
- * request was never received. Other clients do not know it, and wait as they would with etcd.
+ * Makes etcd's Go client fail over to another endpoint. That client retries a write only after one particular error,
+ * which means that the request was never received. Other clients do not recognize the error, so their requests wait as
+ * they would with etcd.
  *
  * <p>Source: {@code isSafeRetryMutableRPC} in etcd's {@code client/v3/retry.go}.
  */
@@ -16,20 +17,23 @@ final class EndpointFailover {
 
     static final Status TRY_ANOTHER = Status.UNAVAILABLE.withDescription("there is no connection available");
 
-    /** A client with one endpoint comes straight back, and gives up after 100 attempts. */
+    /** The delay before a failover error: a client with one endpoint retries at once, and gives up after 100 tries. */
     static final long PAUSE_MILLIS = 200;
 
     private EndpointFailover() {}
 
     /**
-     * How a stream ends. It may have had effects, so it must not claim that it was never received. The text is never one of etcd's,
-     * because the Go client gives a watch up after "no leader".
+     * Returns the status that makes a stream fail over. The stream may have had effects, so the status must not claim
+     * that it was never received. The text is not one of etcd's: the Go client abandons a watch after "no leader".
      */
     static Status endOfStream(String reason) {
         return Status.UNAVAILABLE.withDescription(reason + "; try another member");
     }
 
-    /** Whether a request is of the data path and needs a quorum. Maintenance must still reach a sick member. */
+    /**
+     * Returns whether failover applies to the request, which it does for data requests that need a quorum. Maintenance
+     * requests must still reach an unhealthy member.
+     */
     static boolean covers(String method, MessageLite request) {
         if (request instanceof RangeRequest range) {
             return !range.getSerializable();
@@ -39,7 +43,7 @@ final class EndpointFailover {
         }
         return method.startsWith("etcdserverpb.KV/")
                 || method.startsWith("etcdserverpb.Lease/")
-                // A watch that leaves this member authenticates before it resumes.
+                // Authenticate fails over too, since a client re-authenticates before it resumes a watch.
                 || WatchResumption.isAuthenticate(method);
     }
 }

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
 
-    /** The client's side of a call, in gRPC's framing or another. Confined to the connection's event loop. */
+    /** Carries one call to and from the client, as gRPC or JSON. Confined to the connection's event loop. */
     public interface Transport<O> {
 
         EventLoop eventLoop();
@@ -54,10 +54,10 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
         /** Asks for one more request, which is delivered to {@link #received}. */
         void receiveNext();
 
-        /** Whether the previous response has been sent; if not, {@link #responseSent} follows. */
+        /** Returns whether the previous response has been sent. If not, {@link #responseSent} is called later. */
         boolean isReady();
 
-        /** How many bytes the client's flow-control window lets this call send now; the maximum if that is not known. */
+        /** Returns the bytes that flow control lets this call send now, or {@link Integer#MAX_VALUE} if unknown. */
         default int sendWindow() {
             return Integer.MAX_VALUE;
         }
@@ -84,7 +84,7 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
             throw new UnsupportedOperationException("this transport sends whole messages");
         }
 
-        /** Sends an unknown field of this size, at least 6 bytes, as the next part of a message. */
+        /** Pads the current message with an unknown protobuf field of this size, which must be at least 6 bytes. */
         default void sendPadding(int bytes) {
             throw new UnsupportedOperationException("this transport sends whole messages");
         }
@@ -95,10 +95,10 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
         /** The size that {@link #send} would return. Called on the thread that built the response. */
         long sizeBytes(O response, @Nullable AnswerBuffer rows);
 
-        /** Ends the call, once. */
+        /** Ends the call with a status. Call at most once. */
         void end(Status status);
 
-        /** After {@link #end}: resets the stream, unless the client has taken all of it. */
+        /** Resets the stream if part of the response is still unsent. Call after {@link #end}. */
         default void discardUnsent() {}
     }
 
@@ -144,7 +144,7 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
                 transport.credentials());
     }
 
-    /** Called once, before anything else. */
+    /** Starts the call and its deadline. Call once, before any other method. */
     public final void start() {
         if (deadline.start(eventLoop, context.timeoutNanos(), this::timeOut)) {
             opening.calls().awaitToken(context, () -> onEventLoop(this::openedUnlessEnded));
@@ -162,13 +162,13 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
         }
     }
 
-    /** The first callback: admits the call, or asks for its request. */
+    /** Called first on a new call. The subclass admits the call, or asks for its request. */
     protected abstract void opened();
 
     /** Delivers the request that {@link #receiveNext} asked for. */
     public abstract void received(I request, int sizeBytes);
 
-    /** There will be no more requests. */
+    /** Called when the client has sent its last request. */
     public void halfClosed() {}
 
     public final void responseSent() {
@@ -177,21 +177,21 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
         }
     }
 
-    /** The client has cancelled or disconnected, so no status is sent. */
+    /** Ends the call without sending a status, because the client has canceled or disconnected. */
     public final void gone() {
         if (!ended) {
             finish(Status.CANCELLED);
         }
     }
 
-    /** Has this request logged when the call ends, if its method is one for the access log. */
+    /** Marks this request for the access log, if its method is audited. It is logged when the call ends. */
     protected final void audit(I request) {
         if (opening.calls().isAudited(opening.name())) {
             audited = opening.calls().access.begin(context, request);
         }
     }
 
-    /** Logs the reason for which one request of a stream was canceled, if that is a denial. */
+    /** Writes the cancellation of one of a stream's requests to the access log, if the reason is denied access. */
     protected final void auditCancellation(String reason) {
         if (AccessLog.isDenial(reason)) {
             opening.calls()
@@ -228,7 +228,7 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
     }
 
     /**
-     * Charges request bytes to the connection until the call ends. For calls that may wait long.
+     * Charges request bytes to the connection until the call ends. Used by calls that may wait long.
      *
      * @return false if that exceeds the client's memory limit; the call has then ended
      */
@@ -245,14 +245,14 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
     }
 
     /**
-     * Whether a response can be sent; if not, {@link #ready} follows. Checks the connection too, because many streams
-     * may share it.
+     * Returns whether a response can be sent. If not, {@link #ready} is called later. Also checks the connection's
+     * buffer limit, which many streams may share.
      */
     protected final boolean isReady() {
         return !ended && transport.isReady() && backpressure.isWritable();
     }
 
-    /** The size for a stream's next chunk, up to {@code wantedBytes}. Call it once the previous chunk has been sent. */
+    /** Returns the size of a stream's next chunk, up to {@code wantedBytes}. Call after the previous one is sent. */
     protected final int nextChunkBytes(int wantedBytes) {
         return backpressure.nextChunkBytes(wantedBytes, transport.sendWindow());
     }
@@ -274,7 +274,7 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
         }
     }
 
-    /** Batches responses, because the overhead of a write exceeds the cost of a small response. */
+    /** Sends several responses in one write, because a write costs more than a small response does. */
     protected final void send(List<O> responses) {
         if (!ended) {
             transport.send(responses);
@@ -315,7 +315,7 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
         try {
             ended();
         } catch (RuntimeException | Error e) {
-            // Only log it: the call must not end twice.
+            // Only log the exception: the call must not end twice.
             var unused = GrpcErrors.unexpected(e);
         }
     }
@@ -323,7 +323,7 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
     /** Called once when the call ends for any reason, before the status is sent. */
     protected void ended() {}
 
-    /** Only a proposal that is still in flight gets the member's timeout error. */
+    /** Ends the call at its deadline: with etcd's timeout error if a proposal is in flight, else DEADLINE_EXCEEDED. */
     private void timeOut() {
         boolean neverProposed = context.end();
         end(
@@ -333,8 +333,8 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
     }
 
     /**
-     * Runs a request once the connection's queue admits it, one at a time. {@link #releaseSlot} must follow the
-     * response.
+     * Runs a request once the connection's queue admits it. A call may have only one request outstanding, and must call
+     * {@link #releaseSlot} after its response.
      */
     protected final void submit(Runnable request, int sizeBytes) {
         if (slot.tryAcquire(sizeBytes)) {
@@ -347,12 +347,12 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
         }
     }
 
-    /** The member has responded, or never will. Idempotent. */
+    /** Frees this call's slot in the connection's queue, once the member has responded or never will. Idempotent. */
     protected final void releaseSlot() {
         slot.release();
     }
 
-    /** Runs a task on the event loop, inline if already there. An exception fails the call. Any thread. */
+    /** Runs a task on the event loop, inline if already there. An exception fails the call. Thread-safe. */
     protected final void onEventLoop(Runnable task) {
         if (eventLoop.inEventLoop()) {
             guarded(task);
@@ -361,7 +361,7 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
         }
     }
 
-    /** Queues a task on the event loop. An exception fails the call. Any thread. */
+    /** Queues a task on the event loop. An exception fails the call. Thread-safe. */
     protected final void laterOnEventLoop(Runnable task) {
         eventLoop.execute(() -> guarded(task));
     }
@@ -378,7 +378,7 @@ public abstract class Exchange<I extends MessageLite, O extends MessageLite> {
                 TimeUnit.MILLISECONDS);
     }
 
-    /** An exception may have lost a message, so the call must not continue. */
+    /** Runs the task, and fails the call if it throws, since a message may have been lost. */
     private void guarded(Runnable task) {
         try {
             task.run();

@@ -29,19 +29,19 @@ public final class GrpcErrors {
         return Objects.requireNonNull(STATUSES.get(error));
     }
 
-    /** A message above the limit, in the words that etcd's clients know from grpc-go. */
+    /** Returns the status for a request above the size limit, with grpc-go's text. */
     public static Status messageTooLarge(long sizeBytes, int limitBytes) {
         return Status.RESOURCE_EXHAUSTED.withDescription(
                 "grpc: received message larger than max (" + sizeBytes + " vs. " + limitBytes + ")");
     }
 
-    /** An answer that no gRPC frame can hold, in the same words. */
+    /** Returns the status for a response too large for a gRPC frame, with grpc-go's text. */
     public static Status answerTooLarge(long sizeBytes) {
         return Status.RESOURCE_EXHAUSTED.withDescription(
                 "grpc: trying to send message larger than max (" + sizeBytes + " vs. " + Integer.MAX_VALUE + ")");
     }
 
-    /** A message that is not what its type says. */
+    /** Returns the status for a request message that cannot be parsed. */
     public static Status malformed() {
         return Status.INTERNAL.withDescription("grpc: error unmarshalling request");
     }
@@ -59,8 +59,8 @@ public final class GrpcErrors {
     }
 
     /**
-     * The status for an exception that nobody expected. The client learns nothing of it, since its text could hold a value;
-     * the log gets its type and stack.
+     * Logs an unexpected exception's type and stack, and returns a generic internal error, since the exception's
+     * message could contain a stored value. A gRPC status exception just yields its own status.
      */
     public static Status unexpected(Throwable cause) {
         if (cause instanceof StatusRuntimeException e) {
@@ -77,7 +77,7 @@ public final class GrpcErrors {
         return Status.DEADLINE_EXCEEDED.withDescription("context deadline exceeded");
     }
 
-    /** A body that ends where its call's one message should be. */
+    /** Returns the status for a unary call whose body ends without a message. */
     public static Status noMessage() {
         return Status.UNKNOWN.withDescription("EOF");
     }
@@ -100,9 +100,7 @@ public final class GrpcErrors {
         return Status.INTERNAL.withDescription(UNEXPECTED_END);
     }
 
-    /**
-     * A message that says of itself that it is compressed when nothing was said of compression, or something else still.
-     */
+    /** Returns the status for a compression flag that is invalid, or is set although no encoding was declared. */
     public static Status unexpectedFormat(int format) {
         return Status.INTERNAL.withDescription(
                 format == 1

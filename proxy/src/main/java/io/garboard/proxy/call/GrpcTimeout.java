@@ -1,6 +1,6 @@
 package io.garboard.proxy.call;
 
-/** The header in which a client says how long it is going to wait. */
+/** Parses the {@code grpc-timeout} request header. */
 public final class GrpcTimeout {
 
     private static final int MAX_LENGTH = 9;
@@ -10,9 +10,9 @@ public final class GrpcTimeout {
     /**
      * Reads at most eight digits and a unit: H, M, S, m, u, n for hours down to nanoseconds.
      *
-     * <p>Source: gRPC over HTTP/2, "Timeout"; the texts: {@code http_util.go} of grpc-go.
+     * <p>Source: gRPC over HTTP/2, "Timeout". The error texts are from grpc-go's {@code http_util.go}.
      *
-     * @throws IllegalArgumentException if it is not of this form
+     * @throws IllegalArgumentException if the header is not of this form
      */
     public static long parseNanos(String header) {
         if (header.length() < 2) {
@@ -49,7 +49,7 @@ public final class GrpcTimeout {
         return number;
     }
 
-    /** A hundred million hours are more nanoseconds than a long holds. */
+    /** Multiplies, capped at {@link Long#MAX_VALUE}: eight digits of hours overflow a long of nanoseconds. */
     private static long saturatedProduct(long number, long unitNanos) {
         return number > Long.MAX_VALUE / unitNanos ? Long.MAX_VALUE : number * unitNanos;
     }

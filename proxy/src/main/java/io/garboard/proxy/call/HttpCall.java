@@ -14,18 +14,17 @@ import io.netty.channel.EventLoop;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call over HTTP, whatever its messages look like on the way. They are read as they are asked for, and one that is
- * sent has left before the call is ready for the next, so that neither side piles up what the other does not read.
+ * One call over HTTP, independent of the message encoding. Requests are read on demand, and each response must be
+ * written before the call is ready for the next, so unread messages pile up in neither direction.
  *
  * <p>Confined to its connection's event loop.
  *
- * @param <I> the requests
- * @param <O> the responses
+ * @param <I> the request type
+ * @param <O> the response type
  */
 public abstract class HttpCall<I extends Message, O extends MessageLite>
         implements Exchange.Transport<O>, HttpStream.Listener {
 
-    /** What a call came with. */
     public record Start(
             HttpStream stream,
             long timeoutNanos,
@@ -34,21 +33,21 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
             EventLoop eventLoop,
             ByteBufAllocator allocator) {}
 
-    /** Takes the body of a request apart into messages. Confined to the event loop. */
+    /** Splits a request body into messages. Confined to the event loop. */
     public interface BodyReader {
 
-        /** Takes over {@code piece}. */
+        /** Appends a chunk of the body, and takes ownership of it. */
         void add(ByteBuf piece);
 
-        /** The memory that is kept until more comes, in bytes. */
+        /** Returns the bytes of memory held for body data that has not been consumed yet. */
         int keptBytes();
 
-        /** The whole size of the message that is arriving; 0 if none is, or if that is not known. */
+        /** Returns the total size of the partly received message, or 0 if there is none or its size is unknown. */
         default int awaitedBytes() {
             return 0;
         }
 
-        /** Gives the memory back. Idempotent. */
+        /** Releases the buffers. Idempotent. */
         void close();
     }
 
@@ -57,13 +56,13 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
     protected final Exchange<I, O> exchange;
     private final BodyReader reader;
     private final HttpStream stream;
-    /** Whether what follows the first message is not looked at. */
+    /** Whether the rest of the body after the first message is ignored. */
     private final boolean readsOneMessage;
 
     private boolean reading;
-    /** What the connection knows of {@link #reader}. */
+    /** The bytes of {@link #reader}'s memory that are currently charged to the connection. */
     private long heldBytes;
-    /** Messages that were asked for and have not been handed over. */
+    /** The number of messages that the exchange has requested and not yet received. */
     private int wanted;
 
     /** Set if the request is large, so that {@link Uploads} accounts for its memory. */
@@ -77,7 +76,7 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
     private boolean halfClosed;
     private boolean closed;
 
-    /** @param readsOneMessage whether what follows the first message is dropped, and no fault */
+    /** @param readsOneMessage whether to ignore the rest of the body after the first message */
     protected HttpCall(Method<I, O> method, Start start, BodyReader reader, boolean readsOneMessage) {
         this.method = method;
         this.start = start;
@@ -87,7 +86,7 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
         this.exchange = method.call(this);
     }
 
-    /** Lets the call begin. Called once. */
+    /** Starts the call. Call once. */
     public final void begin() {
         stream.open(this);
         exchange.start();
@@ -118,16 +117,16 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
         return start.connection();
     }
 
-    // ---- what the client sends ----
+    // ---- receiving ----
 
     /**
-     * Passes the next message on with {@link #receive}, or ends the call for what is wrong with it.
+     * Passes the next message to {@link #receive}, or ends the call if the message is invalid.
      *
-     * @return false if it is not here as a whole
+     * @return false if no complete message has arrived
      */
     protected abstract boolean takeNext();
 
-    /** A message is wanted, and the body has ended without one. */
+    /** Called when a message was requested, but the body has ended without a complete one. */
     protected abstract void endOfBody();
 
     protected final void receive(I message, int sizeBytes) {
@@ -143,7 +142,7 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
         }
     }
 
-    /** There will be no more messages. */
+    /** Tells the exchange that the client will send no more messages. */
     protected final void halfClose() {
         halfClosed = true;
         if (!closed) {
@@ -157,7 +156,10 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
         deliver();
     }
 
-    /** The end of the body is waited for if it is known to come next: an answer should not overtake it. */
+    /**
+     * Buffers a chunk of the body. After the last chunk, delivery waits for {@link #bodyEnded}, so that the response
+     * does not precede the end of the request.
+     */
     @Override
     public final void piece(ByteBuf piece, boolean last) {
         pieceRequested = false;
@@ -182,7 +184,7 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
                 }
             }
             if (upload != null && !upload.admitted && !closed) {
-                // Each time, since the client's acknowledgement of the settings widens it.
+                // Close the window after every chunk, since the client's SETTINGS acknowledgement widens it again.
                 stream.window(0);
                 exchange.slot.uploading(receivedBytes, System.nanoTime() - upload.beganNanos);
             }
@@ -228,7 +230,7 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
         exchange.responseSent();
     }
 
-    /** Hands over what is here, as far as it is wanted. What happens from within is seen to before this returns. */
+    /** Delivers buffered messages while there is demand. A reentrant call leaves its work to the outer one. */
     private void deliver() {
         if (delivering || !reading) {
             return;
@@ -240,7 +242,7 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
                     && !halfClosed
                     && (upload == null || upload.admitted)
                     && (takeNext() || readOn())) {
-                // There may be more in what is here.
+                // The buffered data may hold further messages.
             }
         } catch (Throwable e) {
             exchange.failed(e);
@@ -250,7 +252,7 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
         }
     }
 
-    /** Returns whether anything has come of it at once. */
+    /** Requests more of the body, and returns whether a chunk or the body's end arrived synchronously. */
     private boolean readOn() {
         if (bodyComplete) {
             endOfBody();
@@ -264,7 +266,7 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
         return !pieceRequested || bodyComplete;
     }
 
-    /** What has come of a message that is not all here is kept, as far as the client may have that. */
+    /** Charges the reader's buffered bytes to the connection, and ends the call if they exceed its limit. */
     private void countHeld() {
         if (closed) {
             reader.close();
@@ -274,14 +276,14 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
         if (now < heldBytes) {
             start.connection().release(heldBytes - now);
         } else if (now > heldBytes && !start.connection().hold(now - heldBytes)) {
-            // Ending the call gives back what is kept.
+            // Ending the call releases the buffered bytes.
             exchange.end(GrpcErrors.status(EtcdError.TOO_MANY_REQUESTS));
             return;
         }
         heldBytes = now;
     }
 
-    // ---- what it is sent ----
+    // ---- sending ----
 
     @Override
     public final boolean isReady() {
@@ -293,12 +295,12 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
         return stream.sendWindow();
     }
 
-    /** Takes over {@code messages}, which are in their frames. */
+    /** Sends messages that are already framed, and takes ownership of the buffer. */
     protected final void send(ByteBuf messages) {
         stream.send(messages);
     }
 
-    // ---- how it ends ----
+    // ---- ending ----
 
     @Override
     public final void end(Status status) {
@@ -320,7 +322,10 @@ public abstract class HttpCall<I extends Message, O extends MessageLite>
         }
     }
 
-    /** The rest of a body is dropped if one message was read: its client may not look at the answer before it is sent. */
+    /**
+     * Closes the request side. A single-message call keeps reading and discarding the rest of its body, since the
+     * client may not read the response until it has sent everything.
+     */
     private void close() {
         closed = true;
         if (upload != null && !halfClosed) {

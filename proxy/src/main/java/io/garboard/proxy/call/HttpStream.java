@@ -5,16 +5,16 @@ import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request over HTTP and its response, in bytes: what a {@link HttpCall} reads its messages from and writes them to.
- * Confined to the connection's event loop.
+ * The byte streams of one HTTP request and its response, which an {@link HttpCall} reads messages from and writes
+ * messages to. Confined to the connection's event loop.
  */
 public interface HttpStream {
 
-    /** Hears what comes of the client. */
+    /** Receives the events of a stream. */
     interface Listener {
 
         /**
-         * A piece of the body, to be released.
+         * Receives a chunk of the request body, which the listener must release.
          *
          * @param last whether {@link #bodyEnded} follows at once
          */
@@ -22,60 +22,60 @@ public interface HttpStream {
 
         void bodyEnded();
 
-        /** What was sent has left. */
+        /** Called when the data passed to {@link HttpStream#send} has been written. */
         void sent();
 
-        /** Nobody is there any more. */
+        /** Called when the client has canceled or disconnected. */
         void gone(Throwable cause);
     }
 
-    /** A header of the request as it came, one char a byte. */
+    /** Returns a raw request header, one char per byte, or null if it is absent. */
     @Nullable
     String header(String name);
 
-    /** Called once, before all else: {@code listener} hears whether the client is still there. */
+    /** Registers the listener. Call once, before reading or sending. */
     void open(Listener listener);
 
     /**
-     * Lets the body come. Called once.
+     * Starts reading the request body. Call once.
      *
-     * @param whole whether all of it comes by itself, and not piece by piece
+     * @param whole true to deliver every chunk as it arrives, false to deliver one per {@link #readOn}
      */
     void read(boolean whole);
 
-    /** Lets the next piece of the body come, perhaps at once. */
+    /** Requests the next chunk of the body, which may be delivered before this method returns. */
     void readOn();
 
-    /** Sets how much the client may send ahead. With 0 it gets no more than it has been granted. Only for gRPC. */
+    /** Sets the request's flow-control window. With 0, the client gets no further credit. Only for gRPC. */
     default void window(int bytes) {
         throw new UnsupportedOperationException("this stream's window is the HTTP library's");
     }
 
-    /** No more of the body is wanted, and the client may hear of it. Idempotent. */
+    /** Stops reading the request body, which may be signaled to the client. Idempotent. */
     void stopReading();
 
-    /** How many bytes the client's flow-control window lets this call send now; the maximum if that is not known. */
+    /** Returns the bytes that flow control lets this call send now, or {@link Integer#MAX_VALUE} if unknown. */
     default int sendWindow() {
         return Integer.MAX_VALUE;
     }
 
-    /** Whether what was sent has left. */
+    /** Returns whether the data passed to {@link #send} has been written. */
     boolean isReady();
 
-    /** Takes over {@code messages}, which are in their frames. */
+    /** Sends messages that are already framed, and takes ownership of the buffer. */
     void send(ByteBuf messages);
 
-    /** Takes over a part of a message, and sends it at once also if the response has only that message. */
+    /** Sends part of a message immediately, even in a unary response, and takes ownership of the buffer. */
     default void sendPart(ByteBuf part) {
         send(part);
     }
 
-    /** Ends the response: called once, and nothing after it. */
+    /** Ends the response with a status. No message or status may follow. */
     void end(Status status);
 
-    /** In place of {@link #end}: there is nobody to be told. */
+    /** Called instead of {@link #end} when the client has canceled or disconnected. */
     void abort(Throwable cause);
 
-    /** After {@link #end}: resets the stream, unless the client has taken all of it. */
+    /** Resets the stream if part of the response is still unsent. Call after {@link #end}. */
     void discardUnsent();
 }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Subscriber;
 import org.reactivestreams.Subscription;
 
-/** A request and its response as the HTTP library has them, over HTTP/1.1 or HTTP/2. */
+/** An {@link HttpStream} on top of Armeria's request and response, over HTTP/1.1 or HTTP/2. */
 public final class LibraryStream implements HttpStream, Subscriber<HttpObject> {
 
     private final HttpRequest request;
@@ -26,7 +26,7 @@ public final class LibraryStream implements HttpStream, Subscriber<HttpObject> {
     private boolean whole;
     private boolean pieceWanted;
 
-    /** @param hasOneMessage whether the response has at most one */
+    /** @param hasOneMessage whether the response has at most one message */
     public LibraryStream(
             HttpRequest request,
             ResponseFraming framing,
@@ -137,7 +137,7 @@ public final class LibraryStream implements HttpStream, Subscriber<HttpObject> {
 
     @Override
     public void discardUnsent() {
-        // The library cannot take back a write that is stuck.
+        // Armeria cannot cancel a blocked write, so close the whole connection.
         if (!response.http().whenComplete().isDone()) {
             connection.close();
         }

@@ -21,14 +21,14 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The methods of all services, by name, each bound to what serves it. Filled by one thread, then read by any.
+ * Maps the full name of each gRPC method to its handler. Filled by one thread, then read by any.
  *
- * <p>Requests are read as etcd's protocol has them; responses may be a server-side view of the same message ({@code
- * io.garboard.etcd.wire}), which leaves stored rows encoded.
+ * <p>Requests are parsed into etcd's message types. Responses may be wire-compatible server-side types
+ * ({@code io.garboard.etcd.wire}), which leave stored rows encoded.
  */
 public final class Methods {
 
-    /** One method, ready to serve. */
+    /** A gRPC method, with its request parser and the factory for its calls. */
     public static final class Method<I extends Message, O extends MessageLite> {
         private final MethodDescriptor<I, ?> descriptor;
         private final Parser<I> parser;
@@ -58,12 +58,12 @@ public final class Methods {
             return prototype(descriptor.getRequestMarshaller());
         }
 
-        /** As etcd's protocol has it, also where what is sent is a view of it. */
+        /** Returns the default instance of etcd's response type, even if the server sends a wire-compatible type. */
         public Message emptyResponse() {
             return (Message) prototype(descriptor.getResponseMarshaller());
         }
 
-        /** A call of this method that comes by {@code transport}, not started yet. */
+        /** Creates a call of this method on {@code transport}, without starting it. */
         public Exchange<I, O> call(Exchange.Transport<O> transport) {
             return exchange.apply(transport);
         }
@@ -84,19 +84,19 @@ public final class Methods {
         this.metrics = metrics;
     }
 
-    /** Binds a method that no learner serves. */
+    /** Binds a unary method that learners refuse. */
     public <I extends Message, O extends MessageLite> Methods unary(
             MethodDescriptor<I, ?> descriptor, UnaryHandler<I, O> handler) {
         return unary(descriptor, request -> false, handler);
     }
 
-    /** Binds a method. */
+    /** Binds a unary method. A learner serves only the requests that {@code servedByLearner} accepts. */
     public <I extends Message, O extends MessageLite> Methods unary(
             MethodDescriptor<I, ?> descriptor, Predicate<I> servedByLearner, UnaryHandler<I, O> handler) {
         return this.<I, O>bind(descriptor, opening -> new UnaryExchange<>(opening, servedByLearner, handler));
     }
 
-    /** Binds a method whose calls are exchanges of their own kind: one with streams, or one that may wait long. */
+    /** Binds a method that has its own {@link Exchange} subclass, because it streams or may wait long. */
     public <I extends Message, O extends MessageLite> Methods stream(
             MethodDescriptor<I, ?> descriptor, Function<Exchange.Opening<O>, Exchange<I, O>> exchange) {
         return bind(descriptor, exchange);
@@ -116,7 +116,7 @@ public final class Methods {
         return this;
     }
 
-    /** Lets those methods of a service that nothing is bound to answer UNIMPLEMENTED; they are counted like any other. */
+    /** Makes the service's unbound methods respond with UNIMPLEMENTED. Their calls still appear in the metrics. */
     public Methods rest(ServiceDescriptor service) {
         services.add(service.getName());
         for (MethodDescriptor<?, ?> method : service.getMethods()) {
@@ -127,7 +127,7 @@ public final class Methods {
         return this;
     }
 
-    @SuppressWarnings("unchecked") // generated methods take messages
+    @SuppressWarnings("unchecked") // the request type of a generated method is a Message
     private void refuse(MethodDescriptor<?, ?> method) {
         Status status = unimplemented(method.getFullMethodName());
         bind((MethodDescriptor<Message, ?>) method, opening -> new Exchange<Message, MessageLite>(opening) {
@@ -142,7 +142,7 @@ public final class Methods {
         });
     }
 
-    /** Null if there is none of this name, {@code service/method}. */
+    /** Returns the method named {@code service/method}, or null if there is none. */
     public @Nullable Method<?, ?> find(String name) {
         return byName.get(name);
     }
@@ -151,7 +151,7 @@ public final class Methods {
         return byName.keySet();
     }
 
-    /** What a call of a method gets that nobody serves. */
+    /** Returns the UNIMPLEMENTED status for a call to an unknown method or service. */
     public Status unimplemented(String name) {
         int slash = name.lastIndexOf('/');
         if (slash < 0) {

@@ -8,15 +8,15 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A stream whose responses wait in the core, and are taken only when the transport has room: a client that does not
- * read holds up its own responses, whose size the core bounds, and nothing else.
+ * A stream whose responses are queued in the member, and polled only when the transport is writable. A client that does
+ * not read therefore blocks only its own responses, whose size the member bounds.
  */
 public abstract class PolledExchange<I extends MessageLite, O extends MessageLite> extends StreamExchange<I, O> {
 
-    /** After so many pieces, the other streams of the event loop get their turn. */
+    /** After this many writes, the stream yields to the other streams on the event loop. */
     private static final int MAX_PIECES_A_ROUND = 8;
 
-    /** In one piece, and fewer if they are long. */
+    /** The maximum number of responses in one write. A write also ends once it reaches {@link #PIECE_BYTES}. */
     private static final int MAX_MESSAGES = 256;
 
     private static final int PIECE_BYTES = 64 << 10;
@@ -28,16 +28,16 @@ public abstract class PolledExchange<I extends MessageLite, O extends MessageLit
         super(opening);
     }
 
-    /** The next response; null if there is none now, and then {@link #schedulePump} is called when there is. */
+    /** Returns the next response, or null. After null, the subclass calls {@link #schedulePump} once one is ready. */
     protected abstract @Nullable O poll();
 
-    /** With what the stream is to end, or null. Asked before and after each response. */
+    /** Returns the status to end the stream with, or null to continue. Called before and after each write. */
     protected abstract @Nullable Status ending();
 
-    /** A response is with the transport. Those that went in one piece share its time evenly. */
+    /** Called after a response is passed to the transport. Responses in one write share its duration evenly. */
     protected void sent(O response, long nanos) {}
 
-    /** There may be something to poll. Any thread: many calls before the loop comes round are one. */
+    /** Schedules polling on the event loop. Thread-safe; calls made before it runs are coalesced. */
     protected final void schedulePump() {
         if (pumpScheduled.compareAndSet(false, true)) {
             laterOnEventLoop(this::pumpNow);
@@ -45,12 +45,12 @@ public abstract class PolledExchange<I extends MessageLite, O extends MessageLit
     }
 
     private void pumpNow() {
-        // Cleared first: what becomes ready while this runs schedules another round.
+        // Clear the flag first, so that a response that becomes ready meanwhile schedules another round.
         pumpScheduled.set(false);
         pump();
     }
 
-    /** Sending may call {@link #ready}, which must not send from within: the loop goes on anyway. */
+    /** Sends the available responses. Reentrant calls through {@link #ready} leave the work to the outer one. */
     private void pump() {
         if (pumping) {
             return;
@@ -85,7 +85,7 @@ public abstract class PolledExchange<I extends MessageLite, O extends MessageLit
         }
     }
 
-    /** Sends a response, and with it what is there already and short. */
+    /** Sends {@code first}, together with as many further available responses as fit into one write. */
     private void sendWith(O first) {
         long startNanos = System.nanoTime();
         long bytes = first.getSerializedSize();

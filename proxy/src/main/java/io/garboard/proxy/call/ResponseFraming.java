@@ -6,18 +6,18 @@ import com.linecorp.armeria.common.ResponseHeaders;
 import io.garboard.proxy.transport.PiecewiseResponse;
 import io.grpc.Status;
 
-/** How a response begins and ends that the HTTP library sends. */
+/** Supplies the headers and the ending of a response that Armeria sends. */
 public interface ResponseFraming {
 
-    /** What comes before the first message. */
+    /** Returns the headers to send before the first message. */
     ResponseHeaders headers();
 
-    /** All of a response that has one message and is OK. */
+    /** Returns a complete, successful response with one message. */
     HttpResponse whole(HttpData message);
 
-    /** All of a response that has nothing but a status. */
+    /** Returns a complete response with only a status. */
     HttpResponse failure(Status status);
 
-    /** Ends a response that may have had messages. */
+    /** Ends a streamed response with the status, whether or not it has sent messages. */
     void end(PiecewiseResponse response, Status status);
 }

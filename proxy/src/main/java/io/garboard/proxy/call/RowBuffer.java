@@ -4,17 +4,17 @@ import com.google.protobuf.ByteString;
 import io.garboard.core.row.AnswerBuffer;
 
 /**
- * Takes any number of rows in bounded memory. It keeps the first ones, at least one, and only counts the rest. Their size is all
- * that it takes to begin a message, and they are read again once the client has taken what was kept.
+ * Accepts any number of rows in bounded memory: it keeps the first rows, at least one, and only measures the rest. The
+ * total size suffices to start a message. The dropped rows are read again once the kept ones are sent.
  */
 public interface RowBuffer extends AnswerBuffer {
 
-    /** Keeps rows until they take this much, however short memory is, and none after that. Call it before the first row. */
+    /** Makes the buffer keep rows until they reach this size, regardless of free memory. Call before the first row. */
     void keepUpTo(int bytes);
 
     int keptRows();
 
-    /** As they are encoded in a response. */
+    /** Returns the size of the kept rows, as encoded in a response. */
     long keptBytes();
 
     ByteString lastKeptKey();

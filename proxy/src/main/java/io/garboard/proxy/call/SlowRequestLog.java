@@ -10,9 +10,9 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.spi.LoggingEventBuilder;
 
 /**
- * Logs who asked for what, and where the time went. It names no object and no value.
+ * Logs slow requests with their caller and a breakdown of their time. Never logs an object's name or value.
  *
- * @param warnNanos 0 to log nothing
+ * @param warnNanos the duration above which a request is logged; 0 to log nothing
  */
 record SlowRequestLog(Member member, ResourceMetrics resources, long warnNanos) {
     private static final Logger LOG = LoggerFactory.getLogger(SlowRequestLog.class);

@@ -9,12 +9,12 @@ import java.util.function.Consumer;
 
 /**
  * A streaming call, or a unary one that may wait long. It may send the member several requests, and does not count as
- * in flight between them. {@link ActiveCalls} ends an endless one when the member stops, and any when it is unhealthy, or when a stream requires
- * a leader and there has been none for too long.
+ * in flight between them. {@link ActiveCalls} ends it when the member stops (unless it is finite), when it needs
+ * another member, or when it requires a leader and there has been none for too long.
  */
 public abstract class StreamExchange<I extends MessageLite, O extends MessageLite> extends Exchange<I, O> {
 
-    /** A stop does not wait for a watcher that does not read. It resumes on another member. */
+    /** On shutdown, a stream whose client is not reading is reset after this time. The client resumes elsewhere. */
     private static final long DISCARD_MILLIS = 500;
 
     private final boolean unary;
@@ -40,8 +40,8 @@ public abstract class StreamExchange<I extends MessageLite, O extends MessageLit
     }
 
     /**
-     * Whether the client should go to another member now. By default a stream waits for events, of which a stalled member
-     * delivers none.
+     * Returns whether the client should fail over now. By default it should if this member is stalled, since a stalled
+     * member delivers no events.
      */
     protected boolean needsAnotherMember() {
         return calls().isStalled();
@@ -62,7 +62,7 @@ public abstract class StreamExchange<I extends MessageLite, O extends MessageLit
         return true;
     }
 
-    /** Any thread. */
+    /** Runs {@link #failOver} on the event loop. Thread-safe. */
     final void checkFailover() {
         onEventLoop(this::failOver);
     }
@@ -97,12 +97,12 @@ public abstract class StreamExchange<I extends MessageLite, O extends MessageLit
         return requiresLeader;
     }
 
-    /** Whether it will end by itself, whatever other clients do. A stopping member lets such a stream finish. */
+    /** Returns whether the stream ends by itself, whatever other clients do. If so, a shutdown lets it finish. */
     protected boolean isFinite() {
         return false;
     }
 
-    /** Any thread. */
+    /** Ends this stream for a shutdown, unless it is finite. Thread-safe. */
     final void memberStops() {
         if (!isFinite()) {
             end(EtcdError.STOPPED);
@@ -111,7 +111,7 @@ public abstract class StreamExchange<I extends MessageLite, O extends MessageLit
         }
     }
 
-    /** Any thread. */
+    /** Thread-safe. */
     final void end(EtcdError error) {
         onEventLoop(() -> end(GrpcErrors.status(error)));
     }

@@ -24,10 +24,10 @@ public final class UnaryExchange<I extends MessageLite, O extends MessageLite> e
     /** Whether {@link ActiveCalls} counts this call as in flight. */
     private boolean counted;
 
-    /** Known even if the client has gone. */
+    /** The response's size for the slow request log, recorded even if the client has disconnected. */
     private long responseBytes;
 
-    /** Set while the next part of a response waits for the client. */
+    /** Sends the next part of a large response. Set while the previous part is still being written. */
     private @Nullable Runnable nextPart;
 
     UnaryExchange(Opening<O> opening, Predicate<I> servedByLearner, UnaryHandler<I, O> handler) {
@@ -58,7 +58,7 @@ public final class UnaryExchange<I extends MessageLite, O extends MessageLite> e
         submit(() -> handler.handle(context(), message, this), sizeBytes);
     }
 
-    /** A request that has reached the member stays in flight until it responds; a queued one does not. */
+    /** Stops counting a queued request as in flight. A running request counts until the member responds. */
     @Override
     protected void ended() {
         if (!slot.isRunning()) {
@@ -88,7 +88,7 @@ public final class UnaryExchange<I extends MessageLite, O extends MessageLite> e
             responseBytes = sizeBytes;
             try {
                 if (calls().isStopping() && WatchResumption.isAuthenticate(method)) {
-                    // The client might first use the token after the restart, which forgets simple tokens.
+                    // Withhold the token: the client might first use it after the restart, which forgets simple tokens.
                     respond(GrpcErrors.status(EtcdError.STOPPED), null);
                 } else if (connection.mayKeep(sizeBytes, context().isProposed())) {
                     respond(Status.OK, response);
@@ -129,7 +129,7 @@ public final class UnaryExchange<I extends MessageLite, O extends MessageLite> e
         }
     }
 
-    /** Sends the rest of a message, and holds one part of it at a time. */
+    /** Sends the rest of a large response message, with only one part in memory at a time. */
     private final class Parts implements ResponseCallback<Boolean> {
         private static final int PADDING_BYTES = 1 << 20;
 
@@ -179,7 +179,10 @@ public final class UnaryExchange<I extends MessageLite, O extends MessageLite> e
             fail(error, error.text());
         }
 
-        /** Go's client reports a message that is cut short as an internal error, whatever the status. So it is filled up first. */
+        /**
+         * Pads the message to its announced length, then ends the call with the error. Go's client would report a
+         * truncated message as an internal error, whatever the status.
+         */
         @Override
         public void fail(EtcdError error, String text) {
             onEventLoop(() -> {
@@ -240,7 +243,7 @@ public final class UnaryExchange<I extends MessageLite, O extends MessageLite> e
         onEventLoop(() -> respond(status, null));
     }
 
-    /** Takes the normal response path, or the call would count as in flight forever. */
+    /** Fails the call through {@link #respond}, or it would count as in flight forever. */
     @Override
     public void failed(Throwable cause) {
         respond(GrpcErrors.unexpected(cause), null);

@@ -12,23 +12,23 @@ public interface UnaryHandler<I, O> {
 
     void handle(RequestContext context, I request, Reply<O> reply);
 
-    /** Takes the outcome, which may also be a status that is none of etcd's own. */
+    /** Receives the result of a call, which may also be a gRPC status other than etcd's errors. */
     interface Reply<O> extends ResponseCallback<O> {
 
         void fail(Status status);
 
-        /** Where a long response is put together, for this one reply; null if its rows must all be in the message. */
+        /** Returns a buffer for this response's rows, or null if the rows must be in the message itself. */
         @Nullable
         AnswerBuffer buffer();
 
-        /** Succeeds with a response whose {@link #buffer} has dropped rows. They are fetched as the client takes the others. */
+        /** Succeeds although {@link #buffer} has dropped rows. They are read from {@code rest} as sending proceeds. */
         void succeed(O tail, DroppedRows rest);
 
         /** Queues a task on the event loop. */
         void executeLater(Runnable task);
     }
 
-    /** Reads again what a {@link RowBuffer} has dropped. */
+    /** Rereads the rows that a {@link RowBuffer} has dropped. */
     @FunctionalInterface
     interface DroppedRows {
         /** Puts the next rows into an empty buffer. The callback gets whether they are the last. */

@@ -4,14 +4,14 @@ import io.garboard.core.error.EtcdError;
 import io.grpc.Status;
 
 /**
- * What etcd's Go client needs to resume a watch. It calls Authenticate and then Watch, and gives the watch up for good if the
- * first fails with any text of etcd's, or the second with "no leader".
+ * Workarounds that let etcd's Go client resume a watch. The client calls Authenticate and then Watch. It abandons the
+ * watch if Authenticate fails with any of etcd's error texts, or Watch fails with "no leader".
  */
 final class WatchResumption {
 
     static final long LEADER_POLL_MILLIS = 20;
 
-    /** Two default election timeouts in all. */
+    /** Together the polls last two default election timeouts. */
     private static final int LEADER_POLLS = 100;
 
     private WatchResumption() {}
@@ -20,18 +20,24 @@ final class WatchResumption {
         return method.equals("etcdserverpb.Auth/Authenticate");
     }
 
-    /** How often a call looks for a leader before it is refused. A leader's watchers arrive just as it hands over. */
+    /**
+     * Returns how many times a call polls for a leader before it is refused. Only Watch and Authenticate wait, because
+     * a stopping leader's watchers reconnect just as it transfers leadership.
+     */
     static int leaderPolls(String method) {
         return isAuthenticate(method) || method.equals("etcdserverpb.Watch/Watch") ? LEADER_POLLS : 0;
     }
 
-    /** The client turns a text that it knows into an error without a gRPC code, and only UNAVAILABLE makes it try again. */
+    /**
+     * Rewrites a transient Authenticate error so that the Go client retries. The client retries only UNAVAILABLE, and
+     * drops the gRPC code of an error whose text it recognizes.
+     */
     static Status retryable(String method, Status status, Exchange.Transport<?> client) {
         String text = status.getDescription();
         boolean metRestart = EtcdError.STOPPED.text().equals(text)
                 || EtcdError.LEADER_CHANGED.text().equals(text);
         if (metRestart && isAuthenticate(method) && ActiveCalls.isGoClient(client)) {
-            // A login is safe to repeat. Any other error would fail the request that needed the token.
+            // A login is safe to retry. Any other error would fail the request that needed the token.
             return EndpointFailover.TRY_ANOTHER;
         }
         return status.getCode() == Status.Code.UNAVAILABLE

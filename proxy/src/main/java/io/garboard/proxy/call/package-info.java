@@ -1,6 +1,5 @@
 /**
- * Calls apart from how their messages are framed: which methods there are, who is let in, for how long, and how a call
- * ends.
+ * The life cycle of a call, independent of its framing: method lookup, admission, deadline and completion.
  *
  * <p>Starting point: {@link io.garboard.proxy.call.Exchange}.
  */

@@ -15,35 +15,35 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deletes the keys of callers who have given up waiting: those behind them would wait until the lease ends, which may be
- * never. Thousands may give up at once, so only some keys are deleted at a time. One that cannot be deleted now is tried
- * again until it can, which does no harm: see {@link Claim}.
+ * Deletes the keys of Lock and Campaign calls that ended while waiting. Otherwise later callers would wait until the
+ * lease expires, which may be never. Thousands of calls may end at once, so concurrent deletions are limited. A
+ * deletion is retried after every transient error, which is safe: see {@link Claim}.
  *
- * <p>Any thread. What waits is bounded by the keys that exist: each is there once.
+ * <p>Thread-safe. The queue is bounded by the number of keys, since it holds each key at most once.
  */
 final class AbandonedKeys {
 
-    /** As many as the member does at a time for one connection. */
+    /** The limit on concurrent deletions. It equals the limit on one connection's concurrent requests. */
     private static final int DELETIONS_MAX = 1_000;
 
     private final KvService kv;
     private final Executor afterPause;
     private final Map<ByteString, Deletion> waiting = new LinkedHashMap<>();
     private int deletions;
-    /** Whether somebody begins deletions: one after the other, also if they end at once. */
+    /** Whether a thread is starting deletions. Prevents recursion when deletions complete synchronously. */
     private boolean advancing;
 
-    /** @param afterPause runs a task in a while */
+    /** @param afterPause runs each task after the retry delay */
     AbandonedKeys(KvService kv, Executor afterPause) {
         this.kv = kv;
         this.afterPause = afterPause;
     }
 
     /**
-     * Deletes a key.
+     * Queues the deletion of a key.
      *
-     * @param revision at which the caller has put it
-     * @param request the transaction that does it, if nobody has put it since
+     * @param revision the revision at which the caller put the key
+     * @param request the transaction that deletes the key, unless it has been put again since
      */
     void delete(ByteString key, long revision, TxnRequest request, RequestContext caller) {
         Deletion deletion = new Deletion(revision, request, caller.detached());
@@ -101,7 +101,7 @@ final class AbandonedKeys {
             try {
                 kv.txn(context, request, this);
             } catch (RuntimeException | Error e) {
-                // It is logged, and the others go on.
+                // Log the failure, and continue with the other deletions.
                 var unused = GrpcErrors.unexpected(e);
                 ended();
             }
@@ -112,7 +112,7 @@ final class AbandonedKeys {
             ended();
         }
 
-        /** Until it is tried again it counts as under way: a member that is busy is asked less. */
+        /** Retries a transient error. The deletion keeps its slot meanwhile, so a busy member gets fewer requests. */
         @Override
         public void fail(EtcdError error) {
             if (ConcurrencyErrors.mayPass(error)) {

@@ -6,7 +6,7 @@ import io.garboard.etcd.election.LeaderKey;
 import io.garboard.etcd.rpc.ResponseHeader;
 import io.grpc.Status;
 
-/** A candidate of an election, with the value that he will lead by. */
+/** One Campaign call, which completes when the caller wins the election. */
 final class CampaignExchange extends OwnershipExchange<CampaignRequest, CampaignResponse> {
 
     CampaignExchange(Opening<CampaignResponse> opening, Services services) {
@@ -30,7 +30,7 @@ final class CampaignExchange extends OwnershipExchange<CampaignRequest, Campaign
                 .build();
     }
 
-    /** etcd's client library does not look, and says that he leads. */
+    /** Fails a candidate whose key is gone. etcd does not check this, and reports the candidate as leader. */
     @Override
     protected Status lost() {
         return ConcurrencyErrors.NOT_LEADER;

@@ -10,16 +10,16 @@ import io.garboard.etcd.wire.TxnResponse;
 /**
  * The key of one caller among the {@link Contenders}.
  *
- * <p>Calls with the same lease have the same key. A caller who was cut off comes again, maybe by another member, before the
- * first call has ended there. So each call puts the key, and may only delete it as long as no other has put it since: else
- * the end of the first call could take the lock from whoever got it by the second.
+ * <p>Calls with the same lease share a key, and a disconnected client may retry, possibly on another member, before its
+ * first call has ended. So each call puts the key, and deletes it only if no other call has put it since. Otherwise the
+ * first call's cleanup could release the lock that the retry acquired.
  *
- * @param createRevision decides whose turn it is
- * @param joined the answer by which the call has put the key
+ * @param createRevision determines the caller's position in the queue
+ * @param joined the response header of the transaction in which this call put the key
  */
 record Claim(Contenders contenders, long lease, ByteString key, long createRevision, ResponseHeader joined) {
 
-    /** @param response to {@link Contenders#join} */
+    /** @param response the result of the {@link Contenders#join} transaction */
     static Claim of(Contenders contenders, long lease, TxnResponse response) {
         KeyValue key =
                 Contenders.rows(response.getResponses(1).getResponseRange()).get(0);
@@ -30,7 +30,7 @@ record Claim(Contenders contenders, long lease, ByteString key, long createRevis
         return found.getCreateRevision() == createRevision && found.getKey().equals(key);
     }
 
-    /** Deletes the key of a call that waits. */
+    /** Returns a transaction that deletes the key, unless another call has put it since. */
     TxnRequest deletion() {
         return TxnRequest.newBuilder()
                 .addCompare(Txns.unchanged(key, joined.getRevision()))
@@ -39,8 +39,8 @@ record Claim(Contenders contenders, long lease, ByteString key, long createRevis
     }
 
     /**
-     * The same of a call that has found the key and has not looked who is before it. If it is the first, the caller may own
-     * what he has asked for again: then it stays, until he asks once more or his lease ends.
+     * Like {@link #deletion}, but keeps the key if it is first in the queue. Used when the key already existed and its
+     * position is not known yet, since the caller may already own the lock from an earlier call.
      */
     TxnRequest deletionUnlessFirst() {
         return contenders

@@ -4,8 +4,8 @@ import io.garboard.core.error.EtcdError;
 import io.grpc.Status;
 
 /**
- * How calls about locks and elections fail. In etcd all their errors come through its client library, which keeps the text
- * and loses the code.
+ * The errors of lock and election calls. All have the code UNKNOWN, because in etcd they pass through its client
+ * library, which keeps the text and drops the code.
  */
 final class ConcurrencyErrors {
 
@@ -14,7 +14,7 @@ final class ConcurrencyErrors {
     static final Status NO_LEADER = unknown("election: no leader");
     static final Status NO_LEADER_KEY = unknown("\"leader\" field must be provided");
 
-    /** How long a call that waits anyway rests before it asks again. */
+    /** The delay before a Lock, Campaign or Observe call retries a failed read or watch. */
     static final long RETRY_MILLIS = 100;
 
     private ConcurrencyErrors() {}
@@ -27,7 +27,7 @@ final class ConcurrencyErrors {
         return unknown(error.text());
     }
 
-    /** Whether the same request may succeed later, as when the leader has changed or too much was asked at once. */
+    /** Returns whether a retry may succeed, for example after a leader change or an overload. */
     static boolean mayPass(EtcdError error) {
         return switch (error.code()) {
             case UNAVAILABLE, DEADLINE_EXCEEDED, RESOURCE_EXHAUSTED, UNKNOWN -> error != EtcdError.STOPPED;

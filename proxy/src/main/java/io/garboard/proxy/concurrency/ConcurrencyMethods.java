@@ -20,15 +20,15 @@ public final class ConcurrencyMethods {
     private ConcurrencyMethods() {}
 
     /**
-     * Binds them to the services that serve clients.
+     * Binds the Lock and Election methods, which are built on the given services.
      *
-     * @param kv checks the form of requests, too
+     * @param kv a KV service that also validates requests
      */
     public static void bind(Methods methods, KvService kv, WatchService watch, LeaseService lease) {
         bind(methods, kv, watch, lease, ProcessThreads.delayed(500, TimeUnit.MILLISECONDS));
     }
 
-    /** @param afterPause see {@link AbandonedKeys} */
+    /** @param afterPause runs the retries of {@link AbandonedKeys} after a delay */
     static void bind(Methods methods, KvService kv, WatchService watch, LeaseService lease, Executor afterPause) {
         Services services = new Services(kv, watch, lease, new AbandonedKeys(kv, afterPause));
         OwnerRequests requests = new OwnerRequests(kv);

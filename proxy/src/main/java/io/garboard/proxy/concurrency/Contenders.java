@@ -17,40 +17,40 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Those who own a lock or lead an election, and those who want to: each has a key {@code NAME/LEASE}, with the id of its
- * lease in hexadecimal digits. The one whose key was created first is the owner.
+ * The owner and the waiters of one lock or election. Each has a key {@code NAME/LEASE}, with its lease id in
+ * hexadecimal. The owner is the one whose key was created first.
  *
- * <p>Source: etcd's {@code client/v3/concurrency}. Its clients have the same keys and rules, so they and the callers of this
- * server wait for each other.
+ * <p>Source: etcd's {@code client/v3/concurrency}. That package uses the same keys and rules, so its users and the
+ * callers of this service exclude each other.
  *
- * @param name of the lock or election
+ * @param name the name of the lock or election
  */
 record Contenders(ByteString name) {
 
     private static final ByteString SLASH = ByteString.copyFromUtf8("/");
-    /** The next character. */
+    /** The byte after '/', which ends the prefix range. */
     private static final ByteString BEHIND_SLASH = ByteString.copyFromUtf8("0");
 
-    /** Where their keys begin. */
+    /** Returns the inclusive start of the contenders' key range. */
     ByteString from() {
         return name.concat(SLASH);
     }
 
-    /** Before which key they end. */
+    /** Returns the exclusive end of the contenders' key range. */
     ByteString to() {
         return name.concat(BEHIND_SLASH);
     }
 
-    /** The id is signed, as Go prints it. */
+    /** Returns the key of the contender with this lease. The id is formatted as a signed number, as in Go. */
     ByteString keyOf(long lease) {
         return from().concat(ByteString.copyFromUtf8(Long.toString(lease, 16)));
     }
 
     /**
-     * Puts a key, or puts it again if it is there: then it keeps its place and its lease. Counts all of them.
+     * Returns a transaction that puts the caller's key. An existing key keeps its queue position and its lease. The
+     * transaction succeeds if the key is new. Its responses are the put, the key and the number of contenders.
      *
-     * @param value null for none; then a key that is there keeps its own
-     * @return a transaction that succeeds if the key is new, and answers with a put, the key and the count
+     * @param value null for no value, in which case an existing key keeps its own
      */
     TxnRequest join(long lease, @Nullable ByteString value) {
         ByteString key = keyOf(lease);
@@ -75,7 +75,7 @@ record Contenders(ByteString name) {
                 .build();
     }
 
-    /** The owner's key and value. */
+    /** Returns a request for the owner's key and value. */
     RangeRequest owner() {
         return all().setSortTarget(SortTarget.CREATE)
                 .setSortOrder(SortOrder.ASCEND)
@@ -83,7 +83,7 @@ record Contenders(ByteString name) {
                 .build();
     }
 
-    /** The last key that was created up to a revision, and the one before it. */
+    /** Returns a request for the two newest keys created at or before this revision, newest first. */
     RangeRequest lastTwo(long createRevision) {
         return all().setSortTarget(SortTarget.CREATE)
                 .setSortOrder(SortOrder.DESCEND)
@@ -93,7 +93,7 @@ record Contenders(ByteString name) {
                 .build();
     }
 
-    /** Succeeds if no key was created before this revision. */
+    /** Starts a transaction that succeeds if no contender's key was created before this revision. */
     TxnRequest.Builder ifNoneBefore(long createRevision) {
         return TxnRequest.newBuilder()
                 .addCompare(Txns.createRevision(from(), CompareResult.GREATER, createRevision - 1)

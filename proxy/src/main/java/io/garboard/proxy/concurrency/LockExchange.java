@@ -5,7 +5,7 @@ import io.garboard.etcd.lock.LockResponse;
 import io.garboard.etcd.rpc.ResponseHeader;
 import io.grpc.Status;
 
-/** A caller who wants a lock. It is his for as long as the key that he is answered exists. */
+/** One Lock call. The caller holds the lock for as long as the key in the response exists. */
 final class LockExchange extends OwnershipExchange<LockRequest, LockResponse> {
 
     LockExchange(Opening<LockResponse> opening, Services services) {

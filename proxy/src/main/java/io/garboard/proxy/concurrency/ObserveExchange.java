@@ -19,8 +19,8 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells who leads an election, each change of the leader's value, and then the same of the next leader. A leader who comes
- * and goes between two looks is not seen; the present one always is.
+ * One Observe call: streams each successive leader of an election, and every change of its value. A leader that comes
+ * and goes between two reads is missed, but the current one is always reported.
  *
  * <p>Source: {@code Observe} of etcd's {@code client/v3/concurrency/election.go}.
  */
@@ -28,11 +28,11 @@ final class ObserveExchange extends PolledExchange<LeaderRequest, LeaderResponse
 
     private final Services services;
     private Contenders contenders = new Contenders(ByteString.EMPTY);
-    /** Of the leader's key, or, without one, of all that may come. */
+    /** Watches the leader's key, or the election's whole key range while there is no leader. */
     private @Nullable WatchStream watch;
 
     private boolean hasLeader;
-    /** No more than one response of the watch brings. */
+    /** The responses to send. Bounded by the events of one watch response. */
     private final Queue<LeaderResponse> found = new ArrayDeque<>();
 
     ObserveExchange(Opening<LeaderResponse> opening, Services services) {
@@ -138,7 +138,7 @@ final class ObserveExchange extends PolledExchange<LeaderRequest, LeaderResponse
             if (hasLeader) {
                 tell(response.getHeader(), event.getKv());
             } else if (!deleted) {
-                // The first to come leads. What the header says may be later than that.
+                // The first key created is the leader. Use its revision, since the header's may be later.
                 long revision = event.getKv().getModRevision();
                 follow(response.getHeader().toBuilder().setRevision(revision).build(), event.getKv());
                 return;

@@ -27,7 +27,7 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * What is asked by owners and about them, and needs no waiting. Any thread.
+ * Serves the lock and election methods that never wait: Unlock, Leader, Proclaim and Resign. Thread-safe.
  *
  * <p>Source: etcd's {@code server/etcdserver/api/v3lock/lock.go} and {@code v3election/election.go}.
  */
@@ -91,7 +91,7 @@ final class OwnerRequests {
                 }));
     }
 
-    /** Whoever does not lead has nothing to resign, which is no error. */
+    /** Deletes the leader's key. Succeeds without effect if that key is gone or was created anew. */
     void resign(RequestContext context, ResignRequest request, Reply<ResignResponse> reply) {
         if (!request.hasLeader()) {
             reply.fail(ConcurrencyErrors.NO_LEADER_KEY);
@@ -113,7 +113,7 @@ final class OwnerRequests {
                 .addCompare(Txns.createRevision(leader.getKey(), CompareResult.EQUAL, leader.getRev()));
     }
 
-    /** What the member says to a request that was made for another one. */
+    /** Receives the result of the KV request behind a lock or election call, and fails that call on an error. */
     private record Answer<T>(Reply<?> reply, Consumer<T> response) implements ResponseCallback<T> {
 
         @Override

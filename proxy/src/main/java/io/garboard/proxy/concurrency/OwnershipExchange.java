@@ -19,21 +19,24 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call that is answered when its caller owns a lock, or leads an election. It puts the caller's key beside those of the
- * others, and waits until all that were created before it are gone. Each waits for the one right before it, so a release
- * wakes one, however many wait. If the call ends before that, for whatever reason, its key is deleted.
+ * A call that completes when its caller owns a lock or leads an election. It puts the caller's key among the
+ * {@link Contenders}, and waits until all older keys are gone. Each call watches only its predecessor, so a release
+ * wakes a single waiter. If the call ends early for any reason, its key is deleted.
  *
- * <p>At any time there is one request under way, or one watch open, or one pause.
+ * <p>At any time the call has one request in flight, one open watch, or one scheduled retry.
  *
  * <p>Source: etcd's {@code client/v3/concurrency} ({@code mutex.go}, {@code election.go}, {@code key.go}).
  */
 abstract class OwnershipExchange<I extends MessageLite, O extends MessageLite> extends StreamExchange<I, O> {
 
-    /** etcd's, for callers without a lease. Nobody here renews it: its id is in the key. */
+    /**
+     * The TTL of the lease granted to a caller without one, as in etcd. The server never renews that lease; the client
+     * can find its id in the key.
+     */
     private static final long LEASE_TTL_SECONDS = 60;
 
     private final Services services;
-    /** What is done if the call ends. */
+    /** Deletes the caller's key if the call ends before it gains ownership; null if there is nothing to delete. */
     private @Nullable Runnable withdrawal;
 
     private @Nullable WatchStream predecessor;
@@ -43,20 +46,20 @@ abstract class OwnershipExchange<I extends MessageLite, O extends MessageLite> e
         this.services = services;
     }
 
-    /** The answer to a caller who is the owner as of {@code now}. */
+    /** Returns the response for a caller that is the owner at the revision in {@code now}. */
     protected abstract O owned(Claim claim, ResponseHeader now);
 
-    /** What a caller gets whose key is gone before it was the first, as when the lease has ended. */
+    /** Returns the error for a caller whose key vanished while it waited, for example with an expired lease. */
     protected abstract Status lost();
 
     /**
-     * Puts the caller's key and waits. Called once.
+     * Puts the caller's key, and starts waiting for ownership. Call once.
      *
-     * @param lease 0 for a new one
-     * @param value null for none
+     * @param lease the caller's lease, or 0 to grant a new one
+     * @param value the key's value, or null for none
      */
     protected final void contend(Contenders contenders, long lease, @Nullable ByteString value) {
-        // Kept are the name, the caller's key, and that of the one before.
+        // The call retains the name, the caller's key and the predecessor's key.
         if (!keep(3L * contenders.name().size())) {
             return;
         }
@@ -86,7 +89,7 @@ abstract class OwnershipExchange<I extends MessageLite, O extends MessageLite> e
         }
     }
 
-    /** Looks who is before the caller. */
+    /** Reads the caller's key and its predecessor in the queue. */
     private void look(Claim claim) {
         RangeRequest request = claim.contenders().lastTwo(claim.createRevision());
         ask(services.kv()::range, request, (RangeResponse response) -> looked(claim, response), error -> {
@@ -141,7 +144,7 @@ abstract class OwnershipExchange<I extends MessageLite, O extends MessageLite> e
             stopWatching();
             look(claim);
         } else if (next != null || stream.ended() != null) {
-            // By a compaction that overtook it, or by a member that has too much to do.
+            // The watch was canceled or ended, for example by a compaction or an overload.
             stopWatching();
             lookLater(claim);
         }

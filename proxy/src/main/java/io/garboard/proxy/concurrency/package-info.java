@@ -1,6 +1,6 @@
 /**
- * etcd's locks and elections, which are nothing but keys: whoever's key under a name was created first owns it. All that
- * happens here a client could do itself, with the same services and the same rights.
+ * etcd's locks and elections, built on plain keys: the oldest key under a name marks the owner. This package uses only
+ * the services and permissions that the client could use itself.
  *
  * <p>Starting point: {@link io.garboard.proxy.concurrency.OwnershipExchange}.
  */

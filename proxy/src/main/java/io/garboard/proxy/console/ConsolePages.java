@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The console in the browser: its pages, and what these ask, in JSON. Pages of others are kept out, and so are names of this
- * machine that somebody else has made up: a page could otherwise reach a console that listens on loopback alone.
+ * Serves the web console's pages and their JSON API. Refuses cross-origin requests, and also unknown host names: with
+ * DNS rebinding, a foreign page could otherwise reach a console that listens only on loopback.
  */
 public final class ConsolePages {
 
@@ -31,7 +31,7 @@ public final class ConsolePages {
     private static final Pattern CHANGES =
             Pattern.compile("/v3/(kv|maintenance|cluster)/.*|/v3/console/(backup|rotate-[a-z]+)");
 
-    /** Answers the requests below {@code /v3/}. */
+    /** Serves the requests under {@code /v3/}. */
     public interface Api {
         HttpResponse answer(ServiceRequestContext ctx, HttpRequest request, AccessRules access);
     }
@@ -40,7 +40,7 @@ public final class ConsolePages {
     private final AccessRules access;
     private final ProxyConfig config;
 
-    /** The host names that {@code config} allows for clients hold here as well. */
+    /** Accepts loopback names, the console URLs' hosts, and the hosts that {@code --host-whitelist} names. */
     public ConsolePages(Api gateway, ProxyConfig config) {
         this.config = config;
         this.gateway = gateway;
@@ -51,7 +51,7 @@ public final class ConsolePages {
         this.access = AccessRules.ownPages(hosts);
     }
 
-    /** Adds everything to a server that serves nothing else. */
+    /** Adds the console's routes to a server that serves nothing else. */
     public void install(ServerBuilder server) {
         ClassLoader resources = ConsolePages.class.getClassLoader();
         server.serviceUnder("/v3/", new AccessControl(this::ask, access));
@@ -84,13 +84,13 @@ public final class ConsolePages {
             LOG.info("asked in the console: path={} client={}", ctx.path(), ctx.remoteAddress());
         }
         if (isOpen(ctx.sessionProtocol().isTls())) {
-            // For the page's warning.
+            // This header makes the page warn that the console is unprotected.
             ctx.setAdditionalResponseHeader("garboard-console-open", "true");
         }
         return gateway.answer(ctx, own, access);
     }
 
-    /** A browser says where a page is from: of its own pages the console need not know. */
+    /** Removes the Origin header of a same-origin request, so that only cross-origin requests have one. */
     private static HttpRequest withoutOwnOrigin(ServiceRequestContext ctx, HttpRequest request) {
         String own = (ctx.sessionProtocol().isTls() ? "https://" : "http://") + request.authority();
         return own.equals(request.headers().get(HttpHeaderNames.ORIGIN))
@@ -100,7 +100,7 @@ public final class ConsolePages {
                 : request;
     }
 
-    /** Nothing from elsewhere runs in a page, and no page of others shows one. */
+    /** Serves static files with access control, and with headers that forbid foreign content and framing. */
     private HttpService page(HttpService files) {
         return new AccessControl((ctx, request) -> safe(files.serve(ctx, request)), access);
     }

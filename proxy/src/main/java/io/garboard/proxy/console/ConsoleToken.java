@@ -41,18 +41,18 @@ public final class ConsoleToken {
                             .add(HttpHeaderNames.WWW_AUTHENTICATE, "Basic realm=\"Garboard console\"")
                             .build());
         }
-        // The API would take it for an etcd user's token, and a proxy would forward it.
+        // Remove the console token, or the API would treat it as an etcd auth token and a proxy would forward it.
         HttpRequest admitted = request.mapHeaders(headers ->
                 headers.toBuilder().removeAndThen(HttpHeaderNames.AUTHORIZATION).build());
         ctx.updateRequest(admitted);
-        // A 401 for an expired etcd login would make the browser forget the console token.
+        // Turn 401 into 403: a 401 for an expired etcd login would make the browser forget the console token.
         return service.serve(ctx, admitted)
                 .mapHeaders(headers -> headers.status().equals(HttpStatus.UNAUTHORIZED)
                         ? headers.toBuilder().status(HttpStatus.FORBIDDEN).build()
                         : headers);
     }
 
-    /** Not Armeria's extractors: they log a malformed header. */
+    /** Returns the request's token, or "". Armeria's extractors are avoided because they log malformed headers. */
     private static String presented(HttpRequest request) {
         String[] words =
                 request.headers().get(HttpHeaderNames.AUTHORIZATION, "").split(" +", 2);

@@ -1,4 +1,4 @@
-/** The console in the browser. */
+/** Serves the web console, and controls access to it. */
 @NullMarked
 package io.garboard.proxy.console;
 

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.ToDoubleFunction;
 
-/** The figures of encryption. None tells anything of a value or a key. */
+/** Registers the encryption metrics. None of them reveals anything about a value or a key. */
 public final class EncryptionMeters {
 
     private final MeterRegistry registry;
@@ -25,7 +25,7 @@ public final class EncryptionMeters {
         this.registry = registry;
     }
 
-    /** Adds what is done to values, and how far stored ones have been brought into line. */
+    /** Registers the metrics of encryption, decryption, the decrypted value cache and re-encryption progress. */
     public void bind(MemberEncryption encryption, EncryptionService core) {
         EncryptionMetrics metrics = encryption.metrics();
         operation(metrics, "encrypt", "ok", EncryptionMetrics::encryptions);
@@ -60,7 +60,7 @@ public final class EncryptionMeters {
                 MemberEncryption::unwrappedEpochs);
     }
 
-    /** Returns what to tell the prefixes that hold Secrets in clear. */
+    /** Registers the gauge of prefixes with unencrypted Secrets, and returns the callback that updates it. */
     public Consumer<List<String>> secretsInClear() {
         MultiGauge gauge = MultiGauge.builder("garboard_encryption_secrets_in_clear")
                 .description("1 for each prefix that holds Kubernetes Secrets and is not encrypted.")
@@ -70,7 +70,7 @@ public final class EncryptionMeters {
                 .toList());
     }
 
-    /** Adds what is known of the key service. */
+    /** Registers the metrics of the key service's status and of the data keys in use. */
     public void bind(KeyringUnwrapper unwrapper) {
         gauge(
                 unwrapper,

@@ -9,14 +9,14 @@ import io.micrometer.core.instrument.Timer;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 
-/** A key service whose calls are counted: how long they take, and how they end. Any thread. */
+/** Wraps a key service, and records the duration and outcome of its calls. Thread-safe. */
 public final class MeteredKeyService implements KeyEncryptionService {
 
     private final KeyEncryptionService service;
     private final MeterRegistry registry;
     private final String provider;
 
-    /** Counts the calls to {@code service}, which {@code provider} opened. */
+    /** Wraps {@code service}, and labels its metrics with the name of its {@code provider}. */
     public MeteredKeyService(KeyEncryptionService service, MeterRegistry registry, String provider) {
         this.service = service;
         this.registry = registry;

@@ -1,4 +1,4 @@
-/** What of encryption needs the network or the metrics library. All else is in {@code io.garboard.encryption}. */
+/** The metrics of encryption and key services. Encryption itself is in {@code io.garboard.encryption}. */
 @NullMarked
 package io.garboard.proxy.encryption;
 

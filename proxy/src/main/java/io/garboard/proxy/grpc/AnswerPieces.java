@@ -21,9 +21,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rows of a response, in pieces of direct memory that are sent as they are. It keeps the first megabyte in any case, and
- * further rows for as long as the {@link PiecePool} has pieces. Filled by one thread and then handed to another, which calls
- * {@link #finish}, {@link #part} or {@link #clear}.
+ * Collects a response's rows in direct buffers, which are sent without copying. By default it always keeps the first
+ * megabyte, and further rows while the {@link PiecePool} has buffers. One thread fills it and then hands it to another,
+ * which calls {@link #finish}, {@link #part} or {@link #clear}.
  */
 final class AnswerPieces implements RowBuffer {
 
@@ -31,9 +31,9 @@ final class AnswerPieces implements RowBuffer {
     private static final int KEPT_BYTES_MIN = 1 << 20;
     private static final byte ROW_TAG = tag(RangeResponse.KVS_FIELD_NUMBER);
     private static final byte CHUNK_TAG = tag(RangeStreamResponse.RANGE_RESPONSE_FIELD_NUMBER);
-    /** A tag and a length. */
+    /** The maximum size of a protobuf field's tag and length. */
     private static final int FIELD_START_BYTES_MAX = 6;
-    /** Left free in the first piece for the frame's header, and the start of a chunk. */
+    /** Space reserved in the first buffer for the gRPC frame header, and a RangeStream chunk's tag and length. */
     private static final int HEAD_BYTES = MessageReader.HEADER_BYTES + FIELD_START_BYTES_MAX;
 
     private final ByteBufAllocator allocator;
@@ -49,7 +49,7 @@ final class AnswerPieces implements RowBuffer {
     private long keptBytes;
     private long droppedRows;
     private long droppedBytes;
-    /** For engines that copy a row which is dropped. */
+    /** A throwaway target for dropped rows, since some backends always copy a row into {@link #room(int)}. */
     private ByteBuffer scratch = ByteBuffer.allocate(0);
 
     AnswerPieces(ByteBufAllocator allocator, PiecePool pool) {
@@ -101,7 +101,7 @@ final class AnswerPieces implements RowBuffer {
         }
     }
 
-    /** Where the next row goes; null if it is dropped. */
+    /** Counts the next row, and returns the buffer to write it to, or null if the row is dropped. */
     private @Nullable ByteBuffer keep(int sizeBytes) {
         int fieldBytes = fieldBytes(sizeBytes);
         ByteBuffer target =
@@ -118,14 +118,14 @@ final class AnswerPieces implements RowBuffer {
         return target;
     }
 
-    /** Null if that takes memory beyond the pool's, and is not {@code required}. */
+    /** Returns a buffer with this much room, or null if the pool cannot supply one and {@code required} is false. */
     private @Nullable ByteBuffer open(int sizeBytes, boolean required) {
         ByteBuffer current = room;
         if (current != null && current.remaining() >= sizeBytes) {
             return current;
         }
         int start = pieces.isEmpty() ? HEAD_BYTES : 0;
-        // A small chunk may wait long for its reader, and must not keep a large piece meanwhile.
+        // A small chunk may wait long for its reader, and must not hold a large buffer meanwhile.
         boolean isSmall = keptBytesMax < FIRST_BYTES;
         ByteBuf piece = !isSmall && start == 0 && sizeBytes <= PiecePool.PIECE_BYTES ? pool.take(allocator) : null;
         if (piece == null && !required) {
@@ -174,7 +174,7 @@ final class AnswerPieces implements RowBuffer {
         return droppedBytes;
     }
 
-    /** The frame of one message: the kept rows, and then the rest of a range's response or of a RangeStream's chunk. */
+    /** Returns one framed message: the kept rows, then the other fields of the Range or RangeStream response. */
     ByteBuf finish(MessageLite rest) {
         ByteBuffer head = ByteBuffer.allocate(HEAD_BYTES).position(MessageReader.HEADER_BYTES);
         MessageLite tail = rest instanceof RangeStreamResponse chunk ? chunk.getRangeResponse() : rest;
@@ -195,7 +195,7 @@ final class AnswerPieces implements RowBuffer {
                 tail);
     }
 
-    /** Returns one object, since the HTTP library joins those of a response by copying. */
+    /** Returns head, rows and tail as one buffer without copying the rows, and leaves this object empty. */
     private ByteBuf handOver(ByteBuffer head, @Nullable MessageLite tail) {
         try {
             int tailBytes = tail == null ? 0 : tail.getSerializedSize();

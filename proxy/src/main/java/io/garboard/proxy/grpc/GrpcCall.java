@@ -16,18 +16,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * One call in gRPC's framing on one HTTP/2 stream. Confined to its connection's event loop.
  *
- * <p>Source: gRPC over HTTP/2, "Requests" and "Responses"; what is refused and how: {@code rpc_util.go} of grpc-go.
+ * <p>Source: gRPC over HTTP/2, "Requests" and "Responses". The errors follow grpc-go's {@code rpc_util.go}.
  */
 final class GrpcCall<I extends Message, O extends MessageLite> extends HttpCall<I, O> {
 
     private final MessageReader reader;
     private final PiecePool pieces;
-    /** As in grpc-go, a message that has to be the only one is held back until it is clear that it is. */
+    /** A server-streaming call's request. As in grpc-go, it is held until the body ends, to rule out a second one. */
     private @Nullable I only;
 
     private int onlyBytes;
 
-    /** As in etcd, what comes after the one message of a unary call is not looked at. */
+    /** As in etcd, a unary call ignores everything after its first message. */
     GrpcCall(Method<I, O> method, Start start, MessageReader reader, PiecePool pieces) {
         super(method, start, reader, method.isUnary());
         this.reader = reader;

@@ -15,7 +15,7 @@ import java.util.HexFormat;
 import java.util.List;
 
 /**
- * What goes back to the client on HTTP/2: headers, framed messages and a status. Thread-safe.
+ * Builds the headers, framed messages and trailers of gRPC responses. Thread-safe.
  *
  * <p>Source: gRPC over HTTP/2, "Responses".
  */
@@ -26,10 +26,10 @@ final class GrpcResponse {
     private static final AsciiString STATUS = AsciiString.cached("grpc-status");
     private static final AsciiString MESSAGE = AsciiString.cached("grpc-message");
 
-    /** HTTP's own status of all calls, however they end. */
+    /** The HTTP status of every well-formed call, whatever its gRPC status. */
     static final AsciiString OK = AsciiString.cached("200");
 
-    /** What comes before the first message. */
+    /** The response headers, sent before the first message. */
     static final Http2Headers HEADERS = ReadOnlyHttp2Headers.serverHeaders(false, OK, CONTENT_TYPE, GRPC);
 
     private static final Http2Headers OK_TRAILERS =
@@ -40,16 +40,16 @@ final class GrpcResponse {
     private GrpcResponse() {}
 
     /**
-     * Headers only, which is how gRPC says that there is nothing but a status.
+     * Returns a Trailers-Only response: a status without messages.
      *
-     * @param httpStatus a request that is no proper gRPC is told so in HTTP as well
+     * @param httpStatus {@link #OK}, or an HTTP error if the request is not acceptable as gRPC
      */
     static Http2Headers failure(AsciiString httpStatus, Status status) {
         return ReadOnlyHttp2Headers.serverHeaders(
                 false, httpStatus, CONTENT_TYPE, GRPC, STATUS, code(status), MESSAGE, text(status));
     }
 
-    /** What ends an answer that has begun. */
+    /** Returns the trailers that end a response whose headers have been sent. */
     static Http2Headers trailers(Status status) {
         return status.isOk()
                 ? OK_TRAILERS
@@ -65,7 +65,7 @@ final class GrpcResponse {
         return description == null ? AsciiString.EMPTY_STRING : AsciiString.of(percentEncode(description));
     }
 
-    /** gRPC's rule: printable ASCII except the percent sign stays. */
+    /** Encodes a {@code grpc-message} value: printable ASCII other than '%' stays, and all else is escaped. */
     private static String percentEncode(String text) {
         StringBuilder encoded = new StringBuilder(text.length());
         for (byte b : text.getBytes(StandardCharsets.UTF_8)) {
@@ -78,7 +78,7 @@ final class GrpcResponse {
         return encoded.toString();
     }
 
-    /** Field 15 of a range's response, which has none, with a length of five bytes and then zeros. */
+    /** Returns padding of this total size: field 15, unused in RangeResponse, with a five-byte length and zeros. */
     static ByteBuf padding(int bytes, ByteBufAllocator allocator) {
         int length = bytes - 6;
         ByteBuf field = allocator.buffer(bytes).writeByte(15 << 3 | 2);
@@ -88,12 +88,12 @@ final class GrpcResponse {
         return field.writeByte(length >>> 28).writeZero(length);
     }
 
-    /** A message in its frame, in one buffer of exactly its size. */
+    /** Returns the framed message, in one buffer of exactly that size. */
     static ByteBuf frame(MessageLite message, ByteBufAllocator allocator) {
         return frames(List.of(message), allocator);
     }
 
-    /** Messages in their frames, one behind the other. */
+    /** Returns the framed messages, concatenated in one buffer. */
     static ByteBuf frames(List<? extends MessageLite> messages, ByteBufAllocator allocator) {
         int sizeBytes = 0;
         for (MessageLite message : messages) {

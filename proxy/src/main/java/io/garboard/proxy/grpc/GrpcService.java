@@ -27,14 +27,14 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves all methods in gRPC's framing, straight on HTTP/2: looks at a request's headers, and begins a {@link GrpcCall}.
- * As in etcd, what is said to be gRPC is never taken for something else. Thread-safe.
+ * Serves gRPC directly on Netty's HTTP/2 handler: validates a request's headers, and starts a {@link GrpcCall}. As in
+ * etcd, a request with a gRPC content type is never served as anything else. Thread-safe.
  *
- * <p>Web pages are kept out here, since they can have a browser send any body with any content type to any address that it
- * reaches. In plain text a browser speaks HTTP/1.1 alone, over which there is no gRPC. Over TLS it speaks HTTP/2, but says
- * which origin the page is from, and no client of gRPC does. ({@code te: trailers} tells nothing: Firefox sends it, too.)
+ * <p>Requests from web pages are refused, since a page can make a browser send any body and content type to any
+ * reachable address. Without TLS a browser uses only HTTP/1.1, which cannot carry gRPC. With TLS it uses HTTP/2, but
+ * sends an Origin header, which no gRPC client does. ({@code te: trailers} proves nothing: Firefox sends it too.)
  *
- * <p>Source: gRPC over HTTP/2, "Requests"; which requests are refused and how: {@code http2_server.go} of grpc-go.
+ * <p>Source: gRPC over HTTP/2, "Requests". The refusals follow grpc-go's {@code http2_server.go}.
  */
 public final class GrpcService implements FrameService {
 
@@ -51,7 +51,7 @@ public final class GrpcService implements FrameService {
     private static final AsciiString UNSUPPORTED_MEDIA_TYPE = AsciiString.cached("415");
     private static final AsciiString HEADERS_TOO_LARGE = AsciiString.cached("431");
 
-    /** They are kept as long as the call, and repeating one costs its client a byte. */
+    /** Headers stay in memory for the whole call, and HPACK lets a client repeat one at the cost of a single byte. */
     private static final int HEADERS_MAX = 100;
 
     private static final Status TOO_MANY_HEADERS =
@@ -87,7 +87,7 @@ public final class GrpcService implements FrameService {
             Http2Headers request) {
         CharSequence given = request.path();
         if (given == null || given.isEmpty()) {
-            // No request, or the trailers of one.
+            // Headers without a path are a request's trailers, or not a valid request.
             return;
         }
         String path = given.toString();
@@ -104,7 +104,7 @@ public final class GrpcService implements FrameService {
         }
     }
 
-    /** Begins a call, unless its headers are not as they should be. */
+    /** Validates the request headers, and starts the call or refuses it. */
     private <I extends Message, O extends MessageLite> void begin(
             Method<I, O> method,
             ClientConnection connection,
@@ -148,7 +148,7 @@ public final class GrpcService implements FrameService {
                 return;
             }
         }
-        // As in etcd: a gateway marks its requests, since its certificate is not its clients'.
+        // As in etcd, requests marked by a gRPC gateway do not get the identity of the gateway's certificate.
         Caller caller = stream.header("grpcgateway-accept") == null ? connection.caller() : connection.unnamedCaller();
         HttpCall.Start start = new HttpCall.Start(
                 stream, timeoutNanos, connection, caller, ctx.channel().eventLoop(), ctx.alloc());
@@ -161,7 +161,7 @@ public final class GrpcService implements FrameService {
         return value == null ? null : value.toString();
     }
 
-    /** Like grpc-go, this neither folds case nor reads what comes after the name. */
+    /** Checks the content type as grpc-go does: case-sensitively, and ignoring anything after '+' or ';'. */
     private static boolean isGrpc(@Nullable String type) {
         if (type == null || !type.startsWith(GRPC)) {
             return false;

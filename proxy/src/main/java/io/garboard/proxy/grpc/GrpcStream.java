@@ -16,8 +16,8 @@ import io.netty.util.AsciiString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call's stream, straight on the HTTP/2 handler. Headers go with the first message, or with the end: until then a
- * failure needs no more than one frame. Confined to the connection's event loop.
+ * A gRPC call's stream, directly on Netty's HTTP/2 handler. Response headers are sent only with the first message or
+ * the status, so an early failure takes a single frame. Confined to the connection's event loop.
  */
 final class GrpcStream implements HttpStream {
 
@@ -25,12 +25,12 @@ final class GrpcStream implements HttpStream {
     private final ChannelHandlerContext ctx;
     private final Http2Stream stream;
     private final Http2Headers request;
-    /** Whether the response has at most one: it leaves with the end. */
+    /** Whether the response has at most one message, which is then sent together with the status. */
     private final boolean hasOneMessage;
 
     private @Nullable Listener listener;
     private @Nullable ByteBuf message;
-    /** Of the body, and not asked for: memory of our own, since the transport's is far larger than a small frame. */
+    /** Body bytes not yet requested. They are copied, or a small frame would retain a large transport buffer. */
     private @Nullable ByteBuf unread;
 
     private boolean whole;
@@ -39,7 +39,7 @@ final class GrpcStream implements HttpStream {
     private boolean bodyEnded;
     private boolean begun;
     private boolean ended;
-    /** Messages that were written and have not left. */
+    /** The number of message writes that have not completed yet. */
     private int leaving;
 
     GrpcStream(
@@ -55,9 +55,9 @@ final class GrpcStream implements HttpStream {
         this.hasOneMessage = hasOneMessage;
     }
 
-    // ---- what the client sends ----
+    // ---- receiving ----
 
-    /** Returns how much of it the client may send again. */
+    /** Handles a DATA frame, and returns the number of bytes to return to the flow-control window now. */
     int data(ByteBuf data, boolean last) {
         int bytes = data.readableBytes();
         if (dropping || listener == null) {
@@ -90,7 +90,7 @@ final class GrpcStream implements HttpStream {
         }
     }
 
-    /** Without a further piece. */
+    /** Handles an end of the request body that carries no data. */
     void bodyEnded() {
         bodyEnded = true;
         if (listener != null && unread == null) {
@@ -98,7 +98,7 @@ final class GrpcStream implements HttpStream {
         }
     }
 
-    /** It may have ended as it should. */
+    /** Called when the HTTP/2 stream closes. Cancels the call, unless it has already ended. */
     void closed() {
         dropUnread();
         if (!ended && listener != null) {
@@ -169,7 +169,7 @@ final class GrpcStream implements HttpStream {
         ByteBuf dropped = unread;
         unread = null;
         if (dropped != null) {
-            // What a stream that is closed has not taken, the connection has given back already.
+            // Netty has already returned a closed stream's unconsumed bytes to the connection's window.
             if (stream.state() != Http2Stream.State.CLOSED) {
                 giveBack(dropped.readableBytes());
             }
@@ -177,7 +177,7 @@ final class GrpcStream implements HttpStream {
         }
     }
 
-    // ---- what it is sent ----
+    // ---- sending ----
 
     @Override
     public boolean isReady() {
@@ -215,7 +215,7 @@ final class GrpcStream implements HttpStream {
         http2.flush(ctx);
     }
 
-    /** The HTTP/2 handler ends a stream by itself if its headers are too long. */
+    /** Returns whether the response side is open. Netty closes it itself if the request's headers are too large. */
     private boolean mayWrite() {
         return stream.state().localSideOpen();
     }
@@ -251,7 +251,7 @@ final class GrpcStream implements HttpStream {
         finish(begun ? GrpcResponse.trailers(status) : GrpcResponse.failure(GrpcResponse.OK, status));
     }
 
-    /** Answers with nothing but headers, in place of {@link #end}. */
+    /** Refuses the request with a Trailers-Only response. Called instead of {@link #end}. */
     void refuse(AsciiString httpStatus, Status status) {
         dropping = true;
         ended = true;
@@ -264,7 +264,7 @@ final class GrpcStream implements HttpStream {
         }
         writeHeaders(last, true).addListener(written -> {
             if (stream.state().remoteSideOpen() && !bodyEnded) {
-                // The client would go on for nobody.
+                // Tell the client to stop sending: the rest of its request will not be read.
                 var unused = http2.resetStream(ctx, stream.id(), Http2Error.NO_ERROR.code(), ctx.newPromise());
                 http2.flush(ctx);
             }
@@ -281,12 +281,12 @@ final class GrpcStream implements HttpStream {
         }
     }
 
-    /** etcd's client resumes a watch after this error. */
+    /** Resets the stream with INTERNAL_ERROR, after which etcd's client resumes its watches. */
     @Override
     public void discardUnsent() {
         if (stream.state() != Http2Stream.State.CLOSED) {
             var unused = http2.resetStream(ctx, stream.id(), Http2Error.INTERNAL_ERROR.code(), ctx.newPromise());
-            // The library would wait until the frame is written.
+            // Close the stream now: Netty would wait until the RST_STREAM frame is written.
             http2.closeStream(stream, ctx.newSucceededFuture());
             http2.flush(ctx);
         }

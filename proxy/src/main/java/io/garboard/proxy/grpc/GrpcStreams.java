@@ -13,13 +13,12 @@ import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The calls of one HTTP/2 connection: gives each what comes on its stream. Confined to the connection's event loop. */
+/** Routes the frames of one HTTP/2 connection to its gRPC calls. Confined to the connection's event loop. */
 final class GrpcStreams extends Http2FrameListenerDecorator {
 
-    /** Begins the calls. */
     interface Opener {
 
-        /** A request has come; does nothing if it is none of gRPC. Whatever this throws ends the stream. */
+        /** Starts a call for a new request, or does nothing if it is not gRPC. An exception resets the stream. */
         void open(GrpcStreams streams, ChannelHandlerContext ctx, Http2Stream stream, Http2Headers request);
     }
 
@@ -45,7 +44,7 @@ final class GrpcStreams extends Http2FrameListenerDecorator {
         });
     }
 
-    /** Serves a stream from now on, with what this returns. */
+    /** Claims an HTTP/2 stream for gRPC, and returns the object that receives its frames from now on. */
     GrpcStream add(ChannelHandlerContext ctx, Http2Stream stream, Http2Headers request, boolean hasOneMessage) {
         GrpcStream added = new GrpcStream(http2, ctx, stream, request, hasOneMessage);
         stream.setProperty(key, added);
@@ -103,7 +102,7 @@ final class GrpcStreams extends Http2FrameListenerDecorator {
                 : padding + call.data(data, endOfStream);
     }
 
-    /** The stream is closed next, and then its call hears of it. */
+    /** Ignores the reset of a gRPC stream: Netty closes the stream next, which notifies the call. */
     @Override
     public void onRstStreamRead(ChannelHandlerContext ctx, int streamId, long errorCode) throws Http2Exception {
         if (find(streamId) == null) {

@@ -13,12 +13,12 @@ import java.io.InputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes the body of a request apart into messages: each is 1 byte that says whether it is compressed, 4 bytes of length
- * (big endian), and as many bytes. Confined to an event loop.
+ * Splits a request body into gRPC messages. Each has a 1-byte compression flag, a 4-byte big-endian length, and the
+ * payload. Confined to an event loop.
  *
- * <p>No more is kept than what has arrived of one message, and nothing of one above the limit.
+ * <p>Only bytes that have arrived are buffered, and none of a message above the size limit.
  *
- * <p>Source: gRPC over HTTP/2, "Requests"; the order of the checks and their texts: {@code rpc_util.go} of grpc-go.
+ * <p>Source: gRPC over HTTP/2, "Requests". The checks' order and texts follow grpc-go's {@code rpc_util.go}.
  */
 final class MessageReader implements HttpCall.BodyReader {
 
@@ -30,9 +30,9 @@ final class MessageReader implements HttpCall.BodyReader {
     private final ByteBufAllocator allocator;
     private final int maxMessageBytes;
     private final @Nullable Decompressor decompressor;
-    /** Begins with the header of the next message. */
+    /** The unconsumed bytes, starting at the next message's header. */
     private @Nullable ByteBuf bytes;
-    /** Whether that is memory of our own, and not the transport's. */
+    /** Whether {@link #bytes} is this reader's own copy, rather than a slice of the transport's buffer. */
     private boolean owned;
 
     private @Nullable ByteBuf decompressed;
@@ -58,7 +58,7 @@ final class MessageReader implements HttpCall.BodyReader {
         checkLength();
     }
 
-    /** Room is made for what has come, and doubled as more comes: to announce a large message costs the server nothing. */
+    /** Appends a chunk. The buffer grows only as data arrives, so merely announcing a large message costs no memory. */
     private void append(ByteBuf head, ByteBuf tail) {
         try {
             var unused = own(head, tail.readableBytes()).writeBytes(tail);
@@ -67,7 +67,7 @@ final class MessageReader implements HttpCall.BodyReader {
         }
     }
 
-    /** The first piece is the transport's memory; a second one moves both to memory of our own. */
+    /** Returns this reader's own buffer, after copying {@code head} out of the transport's buffer if necessary. */
     private ByteBuf own(ByteBuf head, int moreBytes) {
         if (owned) {
             return head.discardReadBytes();
@@ -80,7 +80,7 @@ final class MessageReader implements HttpCall.BodyReader {
         return whole;
     }
 
-    /** -1 while the header is not there. */
+    /** Returns the message length from the frame header, or -1 if the header is incomplete. */
     private static long declaredBytes(ByteBuf head) {
         return head.readableBytes() < HEADER_BYTES ? -1 : head.getUnsignedInt(head.readerIndex() + 1);
     }
@@ -97,10 +97,7 @@ final class MessageReader implements HttpCall.BodyReader {
         release();
     }
 
-    /**
-     * {@inheritDoc} Of the transport's only what is needed is kept: a few bytes may be all that
-     * is left of a large piece.
-     */
+    /** {@inheritDoc} Copies the data first, so that a few leftover bytes do not retain a large transport buffer. */
     @Override
     public int keptBytes() {
         ByteBuf head = bytes;
@@ -115,21 +112,21 @@ final class MessageReader implements HttpCall.BodyReader {
                 : (int) Math.min(Integer.MAX_VALUE, HEADER_BYTES + length);
     }
 
-    /** Why there will be no more messages; null if nothing is wrong so far. */
+    /** Returns the error that stopped this reader, or null if there is none. */
     @Nullable
     Status problem() {
         return problem;
     }
 
-    /** Whether a message has begun: as in grpc-go, one whose header is not here as a whole has not. */
+    /** Returns whether a message has begun. As in grpc-go, that requires its complete header. */
     boolean isInMessage() {
         return bytes != null && declaredBytes(bytes) >= 0;
     }
 
     /**
-     * The next message, valid until {@link #skip} or {@link #close}.
+     * Returns the next message, which is valid until {@link #skip} or {@link #close}.
      *
-     * @return null if it is not here as a whole, or if there is a {@link #problem} with it
+     * @return null if the message is incomplete, or if there is a {@link #problem} with it
      */
     @Nullable
     ByteBuf message() {
@@ -158,7 +155,7 @@ final class MessageReader implements HttpCall.BodyReader {
         return decompressed;
     }
 
-    /** Goes on to the message after {@link #message}. */
+    /** Advances past the message that {@link #message} returned. */
     void skip() {
         ByteBuf head = bytes;
         releaseDecompressed();
@@ -193,18 +190,13 @@ final class MessageReader implements HttpCall.BodyReader {
         }
     }
 
-    /**
-     * What comes out of a compressed message: either it, which is the caller's to release, or why not.
-     *
-     * @param message null if there is a problem
-     * @param problem null if there is none
-     */
+    /** The result of decompression: either the message, which the caller must release, or the error. */
     private record Inflated(
             @Nullable ByteBuf message, @Nullable Status problem) {
 
         private static final int PIECE_BYTES = 8192;
 
-        /** Stops at the first byte beyond {@code maxMessageBytes}. */
+        /** Decompresses a message, and gives up once the output exceeds {@code maxMessageBytes}. */
         static Inflated of(
                 ByteBuf content, Decompressor decompressor, ByteBufAllocator allocator, int maxMessageBytes) {
             InputStream in;
@@ -222,7 +214,7 @@ final class MessageReader implements HttpCall.BodyReader {
             } catch (IOException e) {
                 problem = GrpcErrors.undecompressable("failed to read decompressed data", text(e));
             } catch (StackOverflowError e) {
-                // Java's reader of gzip calls itself for each of the pieces that a file may be made of.
+                // GZIPInputStream recurses once for each concatenated gzip member.
                 problem = GrpcErrors.undecompressable("failed to read decompressed data", "too many pieces");
             } finally {
                 message.release();

@@ -11,22 +11,25 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Memory for long responses, in pieces that are reused as soon as they have been sent. Netty's allocator would give each long list
- * new memory, which Java zeroes. The garbage collector may free idle pieces. Thread-safe.
+ * A bounded pool of direct buffers for large responses, each reused as soon as it is sent. Netty's allocator would give
+ * each large list new memory, which the JVM must zero. Idle buffers may be garbage-collected. Thread-safe.
  */
 final class PiecePool {
 
     static final int PIECE_BYTES = 512 * 1024;
 
-    /** Enough for a page of 10,000 Pods. */
+    /** The pool's maximum size: enough for a list page of 10,000 Pods. */
     private static final long BYTES_MAX = 48L << 20;
 
-    /** The last one that came back is the first to go: the CPU's caches still have it. */
+    /** Used as a stack, since the most recently returned buffer is likely still in the CPU's caches. */
     private final Deque<WeakReference<ByteBuffer>> idle = new ArrayDeque<>();
 
     private long availableBytes;
 
-    /** Half of the default {@code --max-buffer-bytes}, so that stalled readers who hold all of it make nobody wait. */
+    /**
+     * Creates a pool of at most half the default {@code --max-buffer-bytes}, so that stalled clients that hold all of
+     * it do not make others wait.
+     */
     PiecePool() {
         this(Math.min(BYTES_MAX, ConnectionLimits.directMemoryBytes() / 12));
     }
@@ -35,7 +38,7 @@ final class PiecePool {
         this.availableBytes = bytes;
     }
 
-    /** A piece with whatever was in it before; null if all are in use. Its memory comes back when it is released. */
+    /** Returns a buffer with arbitrary content, or null if all are in use. Releasing it returns it to the pool. */
     @Nullable
     ByteBuf take(ByteBufAllocator allocator) {
         ByteBuffer memory = memory();

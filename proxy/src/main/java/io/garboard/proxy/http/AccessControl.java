@@ -15,8 +15,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Guards an HTTP endpoint from web pages: host names in plain text must be known, and the answer says which origins may
- * read it. gRPC has a rule of its own, in {@code GrpcService}.
+ * Protects an HTTP endpoint from web pages: checks the Host header of plain-text requests against the whitelist, and
+ * adds CORS headers to the response. gRPC has its own check, in {@code GrpcService}.
  */
 public final class AccessControl extends SimpleDecoratingHttpService {
 
@@ -59,7 +59,7 @@ public final class AccessControl extends SimpleDecoratingHttpService {
         return origin != null && rules.allowsOrigin(origin) ? origin : null;
     }
 
-    /** Without the port, and an IPv6 address without its brackets. What is no host with a port is left as it is. */
+    /** Returns the authority's host, without port or IPv6 brackets. A malformed authority is returned unchanged. */
     private static String hostOf(@Nullable String authority) {
         if (authority == null) {
             return "";

@@ -16,9 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs a list of checks and says {@code ok}, or which failed. {@code verbose} lists those that passed too;
- * {@code exclude=NAME} leaves one out, and {@code strict} lowers their {@link Tolerance}.
- * The same class serves the sub-path of a single check.
+ * Serves {@code /livez}, {@code /readyz} or one check's sub-path, and responds {@code ok} or lists the failures. The
+ * query parameter {@code verbose} always lists all checks, {@code exclude=NAME} skips one, and {@code strict} lowers
+ * their {@link Tolerance}.
  */
 final class ChecksService implements HttpService {
 

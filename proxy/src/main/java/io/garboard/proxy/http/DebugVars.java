@@ -30,17 +30,17 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * {@code GET /debug/vars}: what etcd tells of its process there, by the names of Go's {@code runtime.MemStats}, as far as a
- * JVM has such a figure. Any thread.
+ * Serves etcd's {@code GET /debug/vars}. Memory statistics use the names of Go's {@code runtime.MemStats}, where the
+ * JVM has an equivalent. Thread-safe.
  */
 final class DebugVars implements HttpService {
 
     private final Member member;
     private final List<String> commandLine;
-    /** A thread that ends takes its figure with it, and the sum must not go back. */
+    /** The highest sum of per-thread allocations so far. The sum drops when a thread ends, but TotalAlloc must not. */
     private final LongAccumulator allocatedBytes = new LongAccumulator(Math::max, 0);
 
-    /** @param arguments of {@code garboard server}, without secrets */
+    /** @param arguments the arguments of {@code garboard server}, with secrets redacted */
     DebugVars(Member member, List<String> arguments) {
         this.member = member;
         this.commandLine = Stream.concat(Stream.of("garboard", "server"), arguments.stream())
@@ -91,7 +91,7 @@ final class DebugVars implements HttpService {
                 .sum();
     }
 
-    /** Empty if the member does not tell: it is being stopped. */
+    /** Returns the Raft status, or an empty map if the Status call fails, as it does during shutdown. */
     private CompletableFuture<Map<String, Object>> raft() {
         CompletableFuture<Map<String, Object>> result = new CompletableFuture<>();
         member.maintenance()

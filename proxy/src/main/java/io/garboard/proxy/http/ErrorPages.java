@@ -10,12 +10,12 @@ import com.linecorp.armeria.server.ServiceConfig;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import org.jspecify.annotations.Nullable;
 
-/** What is said to requests that no service is asked about, in the words of Go's server. */
+/** Renders Armeria's own error responses, such as 404, in the style of Go's HTTP server. */
 public final class ErrorPages implements ServerErrorHandler {
 
     /**
-     * Nothing for whoever has cancelled: the library would send a page that says so, and charge the client's window for it.
-     * Of all else it finds the status, and has it rendered below.
+     * Sends nothing for a canceled request: Armeria's error page would use up the client's flow-control window. For
+     * other exceptions, Armeria chooses the status and calls {@link #renderStatus}.
      */
     @Override
     public @Nullable HttpResponse onServiceException(ServiceRequestContext ctx, Throwable cause) {

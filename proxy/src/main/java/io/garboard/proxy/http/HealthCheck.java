@@ -5,11 +5,11 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * One thing that {@code /livez} or {@code /readyz} looks at.
+ * One check of {@code /livez} or {@code /readyz}.
  *
- * @param name as it is written in answers and in sub-paths
- * @param run completes with what is wrong, or with an empty text; never exceptionally, unless it is cancelled
- * @param advisory whether what is wrong is only told, and the whole passes all the same
+ * @param name the name in responses and in the check's sub-path
+ * @param run completes with the failure's text, or "" on success; never exceptionally, unless it is canceled
+ * @param advisory decides whether a failure is only reported, without failing the endpoint
  * @param omitted whether the check is left out of the response
  */
 record HealthCheck(String name, Supplier<CompletableFuture<String>> run, Tolerance advisory, BooleanSupplier omitted) {

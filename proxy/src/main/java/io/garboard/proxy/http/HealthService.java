@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * etcd's {@code /health}: no alarm, a leader, and a read that works, told as JSON. {@code exclude=ALARM} ignores an alarm;
- * {@code serializable=true} asks for this member alone.
+ * Serves etcd's {@code /health} in JSON. Healthy means no alarm, a known leader and a successful read.
+ * {@code exclude=ALARM} ignores an alarm; {@code serializable=true} checks only this member.
  */
 final class HealthService implements HttpService {
 

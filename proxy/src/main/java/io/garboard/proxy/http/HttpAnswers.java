@@ -12,7 +12,7 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** Answers shaped as etcd's. */
+/** Builds HTTP responses in etcd's format. */
 public final class HttpAnswers {
 
     private static final String NO_SNIFF = "nosniff";
@@ -32,12 +32,12 @@ public final class HttpAnswers {
                 HttpData.ofUtf8(body));
     }
 
-    /** An error: its text ends with a line break, as Go's do. */
+    /** Returns a plain-text error response. As in Go, a line break is appended to the text. */
     public static HttpResponse error(HttpStatus status, String body) {
         return text(status, body + "\n");
     }
 
-    /** An answer that follows when the result is there. If the client is gone before that, the result is cancelled. */
+    /** Returns a response that is built once the result completes. If the client leaves first, cancels the result. */
     static <T> HttpResponse later(
             ServiceRequestContext ctx, CompletableFuture<T> result, Function<? super T, HttpResponse> answer) {
         HttpResponse response =
@@ -49,12 +49,10 @@ public final class HttpAnswers {
         return response;
     }
 
-    /** 404, for a path that nothing is there for. */
     public static HttpResponse notFound() {
         return error(HttpStatus.NOT_FOUND, "404 page not found");
     }
 
-    /** 405, naming what is allowed. */
     public static HttpResponse methodNotAllowed(HttpMethod allowed) {
         return HttpResponse.of(
                 ResponseHeaders.builder(HttpStatus.METHOD_NOT_ALLOWED)

@@ -25,15 +25,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Puts etcd's HTTP endpoints on a server. Thread-safe. */
+/** Installs etcd's HTTP endpoints on an Armeria server. Thread-safe. */
 public final class HttpEndpoints {
 
-    /** Armeria's shared pool would start a thread for each scrape, up to 200. */
+    /** A single thread renders all scrapes. Armeria's shared pool would start a thread for each, up to 200. */
     private static final Executor SCRAPER = ProcessThreads.pool("metrics", 1);
 
     public static final MediaType PROMETHEUS = MediaType.parse("text/plain; version=0.0.4; charset=utf-8");
 
-    /** Whoever asks again and again costs a core a few percent of its time, and not all of it. */
+    /** The pause between scrapes, so that a client that scrapes in a loop costs only a few percent of a core. */
     private static final Executor BETWEEN_SCRAPES = ProcessThreads.delayed(100, TimeUnit.MILLISECONDS);
 
     private final Member member;
@@ -61,32 +61,32 @@ public final class HttpEndpoints {
         this.member = member;
         this.versions = config.versions();
         this.debugVars = new DebugVars(member, config.arguments());
-        // Thousands of lines: no work for an event loop.
+        // A scrape renders thousands of lines, so it must not run on an event loop.
         this.scrape = new SharedCall<>(() -> CompletableFuture.supplyAsync(scrape::scrape, SCRAPER), BETWEEN_SCRAPES);
         this.healthMetrics = healthMetrics;
         this.probe = new ReadProbe(member.kv(), config.requestTimeoutMillis());
     }
 
-    /** Until then, {@code /readyz} fails. */
+    /** Records that the client listeners are open. Until this is called, {@code /readyz} fails. */
     public void servesClients() {
         servesClients = true;
     }
 
-    /** What the metrics listener serves. */
+    /** Installs the endpoints of the metrics listener. */
     public void installMetricsAndHealth(ServerBuilder server) {
         metricsAndHealth().forEach(server::service);
     }
 
-    /** What a client listener serves beside gRPC. */
+    /** Installs the HTTP endpoints of a client listener: metrics, health, version and debug variables. */
     public void installAll(ServerBuilder server, AccessRules access) {
         Map<String, HttpService> services = metricsAndHealth();
         services.put("/version", (ctx, req) -> version(req.method()));
         services.put("/debug/vars", debugVars);
-        // Not a decorator of the server's routes: the library would look for it with each request, those of gRPC too.
+        // Wrap each service instead of using a route decorator, which Armeria would look up for every request.
         services.forEach((path, service) -> server.service(path, new AccessControl(service, access)));
     }
 
-    /** By path. */
+    /** Returns the metrics and health services by path. */
     private Map<String, HttpService> metricsAndHealth() {
         Map<String, HttpService> services = new HashMap<>();
         services.put(
@@ -104,14 +104,14 @@ public final class HttpEndpoints {
                 new HealthCheck("non_learner", this::nonLearner)));
         Supplier<String> trouble = encryptionTrouble;
         if (trouble != null) {
-            // An outage hits all members at once, and must not take them all out.
+            // Failures can be tolerated: a key service outage hits all members, and must not make them all unready.
             ready.add(new HealthCheck(
                     "encryption",
                     () -> CompletableFuture.completedFuture(trouble.get()),
                     encryptionTolerance,
                     () -> false));
         } else {
-            // Without a keyring, the response is etcd's.
+            // The check is omitted unless the data is encrypted, so that the response matches etcd's.
             ready.add(new HealthCheck(
                     "encryption",
                     () -> CompletableFuture.completedFuture("the data is encrypted: restart with --encryption-config"),

@@ -12,7 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
-/** Tells whether reading works, by a read that costs next to nothing, and that is shared by all who ask. Any thread. */
+/** Checks that reads work, with a cheap Range request that concurrent callers share. Thread-safe. */
 final class ReadProbe {
 
     private static final RangeRequest PROBE = RangeRequest.newBuilder()
@@ -21,7 +21,7 @@ final class ReadProbe {
             .setLimit(1)
             .build();
 
-    /** Each read that needs a leader is a question to the other members, so a flood of probes is one a few milliseconds. */
+    /** The pause between probe reads. Each linearizable read contacts other members, so their rate is limited. */
     private static final Executor PAUSE = ProcessThreads.delayed(10, TimeUnit.MILLISECONDS);
 
     private final KvService kv;
@@ -34,7 +34,7 @@ final class ReadProbe {
         this.timeoutMillis = timeoutMillis;
     }
 
-    /** Completes with what went wrong, or with an empty text. Who does not wait for it any more may cancel it. */
+    /** Completes with the error's text, or "" on success. A caller that stops waiting may cancel the future. */
     CompletableFuture<String> read(boolean serializable) {
         return withTimeout((serializable ? this.serializable : linearizable).get());
     }

@@ -9,27 +9,26 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call that is made once for all who ask at the same time. One is made at a time, and an answer is never older than the
- * question: who asks while a call is made gets the answer of the next one. One that nobody waits for any more is not made.
- * Thread-safe.
+ * Coalesces concurrent requests into one call, and runs one call at a time. Results are never stale: a request that
+ * arrives during a call gets the next call's result. A call without waiters is skipped. Thread-safe.
  */
 final class SharedCall<T> {
 
     private final Supplier<CompletableFuture<T>> call;
     private final Executor pause;
-    /** By the number of the question. */
+    /** The requests that wait for the next call, by sequence number. */
     private Map<Long, CompletableFuture<T>> waiting = new HashMap<>();
 
     private long questions;
     private boolean busy;
 
-    /** @param pause runs a task later, on another thread: after the time that has to lie between two calls */
+    /** @param pause runs a task on another thread, after the minimum interval between two calls */
     SharedCall(Supplier<CompletableFuture<T>> call, Executor pause) {
         this.call = call;
         this.pause = pause;
     }
 
-    /** Who does not wait for the answer any more has to complete the future, in whatever way. */
+    /** Returns the result of the next call. A caller that stops waiting must cancel or complete the future. */
     CompletableFuture<T> get() {
         CompletableFuture<T> answer = new CompletableFuture<>();
         long question;

@@ -6,6 +6,6 @@ public interface Tolerance {
 
     Tolerance NONE = strict -> false;
 
-    /** Decides for a request with or without the parameter {@code strict}. */
+    /** Returns whether a failed check still passes, given whether the request has the {@code strict} parameter. */
     boolean passes(boolean strict);
 }

@@ -6,12 +6,12 @@ import com.linecorp.armeria.common.HttpStatus;
 import com.linecorp.armeria.common.MediaType;
 import io.garboard.proxy.Versions;
 
-/** What {@code GET /version} says, on any port. */
+/** Builds the response to {@code GET /version}, for both the client and peer listeners. */
 public final class VersionAnswer {
 
     private VersionAnswer() {}
 
-    /** The cluster's version is what the members have agreed on; empty if they have not yet. The storage's goes by it. */
+    /** Builds the response. {@code clusterVersion} is empty until agreed, and then is also the storage version. */
     public static HttpResponse of(Versions versions, String clusterVersion) {
         String agreed = clusterVersion.isEmpty() ? "not_decided" : clusterVersion;
         String storage = clusterVersion.isEmpty() ? versions.storage() : clusterVersion;

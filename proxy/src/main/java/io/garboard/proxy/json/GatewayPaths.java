@@ -5,14 +5,14 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Which method answers at which path.
+ * Maps the JSON gateway's URL paths to gRPC methods.
  *
- * <p>Source: the {@code google.api.http} options in {@code rpc.proto}, {@code v3lock.proto} and {@code
- * v3election.proto} of etcd.
+ * <p>Source: the {@code google.api.http} options in {@code rpc.proto}, {@code v3lock.proto} and
+ * {@code v3election.proto} of etcd.
  */
 final class GatewayPaths {
 
-    /** Below {@code /v3}. */
+    /** etcd's API: each line has a path relative to {@code /v3}, and its gRPC method. */
     private static final String TABLE = """
             /kv/range                         etcdserverpb.KV/Range
             /kv/put                           etcdserverpb.KV/Put
@@ -67,7 +67,7 @@ final class GatewayPaths {
             /election/resign                  v3electionpb.Election/Resign
             """;
 
-    /** What the console's pages ask: none of these methods tells a value, but for objects that are no secrets. */
+    /** The methods that the console's pages may call. None returns a stored value, except of non-secret objects. */
     private static final String CONSOLE_TABLE = """
             /console/space                    garboard.console.v1.Console/Space
             /console/traffic                  garboard.console.v1.Console/Traffic

@@ -17,8 +17,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call in JSON, over HTTP/1.1 or HTTP/2. The body of a request is one message, or any number of them if the method
- * takes a stream; its end is the end of that stream, and not of the call. Confined to its connection's event loop.
+ * One call in JSON, over HTTP/1.1 or HTTP/2. The request body is one message, or any number for a client-streaming
+ * method. The end of the body only half-closes the call. Confined to its connection's event loop.
  *
  * <p>Source: grpc-gateway's generated handlers, and {@code runtime/context.go} for the headers.
  */
@@ -32,9 +32,9 @@ final class JsonCall<I extends Message, O extends MessageLite> extends HttpCall<
     private final int maxMessageBytes;
 
     /**
-     * As in etcd, what comes after the only message of a method that takes one is not looked at.
+     * As in etcd, a method that takes one message ignores the rest of the body.
      *
-     * @param maxMessageBytes how long a message may be, on the wire of gRPC
+     * @param maxMessageBytes the limit on a request's size in protobuf encoding
      */
     JsonCall(Method<I, O> method, Start start, int maxMessageBytes) {
         this(method, start, new JsonValues(start.allocator()), maxMessageBytes);
@@ -47,7 +47,7 @@ final class JsonCall<I extends Message, O extends MessageLite> extends HttpCall<
         this.maxMessageBytes = maxMessageBytes;
     }
 
-    /** gRPC's headers come with a prefix, but for the one that HTTP has as well. */
+    /** Reads gRPC metadata from its {@code grpc-metadata-} header. Authorization is also accepted without prefix. */
     @Override
     public @Nullable String header(String name) {
         String own = name.equals(AUTHORIZATION) ? start.stream().header(AUTHORIZATION) : null;
@@ -69,7 +69,7 @@ final class JsonCall<I extends Message, O extends MessageLite> extends HttpCall<
         return false;
     }
 
-    /** Base64 takes a third more than what it stands for; the rest is for names and white space. */
+    /** Returns the limit on a request's JSON text. Base64 adds a third; the rest is for field names and white space. */
     private int maxValueBytes() {
         return (int) Math.min(Integer.MAX_VALUE, 2L * maxMessageBytes);
     }
@@ -139,7 +139,7 @@ final class JsonCall<I extends Message, O extends MessageLite> extends HttpCall<
         json.writeRaw('\n');
     }
 
-    /** On the wire of gRPC, which is what is counted. */
+    /** Returns the size in protobuf encoding, which limits and metrics use even for JSON calls. */
     @Override
     public long sizeBytes(O message, @Nullable AnswerBuffer rows) {
         return message.getSerializedSize() + (rows instanceof JsonRows read ? read.sizeBytes() : 0);

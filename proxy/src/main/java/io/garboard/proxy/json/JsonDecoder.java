@@ -25,18 +25,17 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a message from JSON as etcd does: a field goes by its name in the protocol or in camel case, integers may be
- * strings, and what is not known is skipped.
+ * Reads a message from JSON as etcd does: fields may have their proto name or its camel-case form, integers may be
+ * strings, and unknown fields are skipped.
  *
- * <p>Protobuf's own reader would take what etcd refuses (comments, names without quotes, a field twice), and computes a
- * number like {@code 1e1000000000} to its last digit before it finds that too large.
+ * <p>Protobuf's own parser accepts input that etcd refuses (comments, unquoted names, duplicate fields), and fully
+ * expands a number like {@code 1e1000000000} before it finds it too large.
  *
- * <p>Source: protobuf's "JSON Mapping"; the texts of errors: Go's {@code protojson}, without the values that it
- * repeats.
+ * <p>Source: protobuf's "JSON Mapping". The error texts follow Go's {@code protojson}, but quote no values.
  */
 final class JsonDecoder {
 
-    /** Names are kept nowhere: a client could make up any number of them. */
+    /** Field names are not cached, since a client could send any number of distinct ones. */
     private static final JsonFactory JSON = JsonFactory.builder()
             .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
             .disable(JsonFactory.Feature.CHARSET_DETECTION)
@@ -45,11 +44,11 @@ final class JsonDecoder {
                     .build())
             .build();
 
-    /** JSON's numbers, of a length that costs nothing to compute. */
+    /** Matches the JSON numbers that are short enough to evaluate cheaply. */
     private static final Pattern NUMBER =
             Pattern.compile("-?(0|[1-9][0-9]{0,40})([.][0-9]{1,40})?([eE][+-]?[0-9]{1,3})?");
 
-    /** As deep as a message may be on the wire, or else the log could hold one that cannot be read again. */
+    /** Protobuf's nesting limit. A deeper message could be written to the WAL, but never parsed again. */
     private static final int MAX_DEPTH = 100;
 
     private final JsonParser in;
@@ -61,8 +60,8 @@ final class JsonDecoder {
     /**
      * Reads one message.
      *
-     * @param json the value alone, in UTF-8
-     * @throws InvalidProtocolBufferException if it is no JSON, or not of this type; its text holds nothing of any value
+     * @param json exactly one JSON value, in UTF-8
+     * @throws InvalidProtocolBufferException if the input is not valid JSON for this type; its text quotes no value
      */
     static <M extends Message> M decode(InputStream json, M empty) throws InvalidProtocolBufferException {
         Message.Builder message = empty.newBuilderForType();
@@ -93,7 +92,7 @@ final class JsonDecoder {
                 in.skipChildren();
                 continue;
             }
-            // No message of etcd's has 64 fields.
+            // A long suffices as the bit set: every etcd message has fewer than 64 fields.
             long bit = 1L << field.getIndex();
             if ((seen & bit) != 0) {
                 throw invalid("duplicate field \"" + in.currentName() + "\"");
@@ -138,7 +137,7 @@ final class JsonDecoder {
         }
     }
 
-    /** Null is the name of an enum's value that is not known: it does not count. */
+    /** Reads one value of the field. Returns null for an unknown enum name, which is ignored. */
     private @Nullable Object value(FieldDescriptor field, Message.Builder message, int depth) throws IOException {
         if (field.getJavaType() == FieldDescriptor.JavaType.MESSAGE) {
             Message.Builder inner = message.newBuilderForField(field);
@@ -156,7 +155,7 @@ final class JsonDecoder {
         return value;
     }
 
-    /** Null if it is not of the field's type. */
+    /** Returns the current token's value, or null if it is not valid for the field's type. */
     private @Nullable Object scalar(FieldDescriptor field) throws IOException {
         JsonToken token = in.currentToken();
         return switch (field.getType()) {
@@ -174,7 +173,7 @@ final class JsonDecoder {
         return StandardCharsets.UTF_8.newEncoder().canEncode(text) ? text : null;
     }
 
-    /** In either alphabet, with or without padding; line breaks do not count. */
+    /** Decodes standard or URL-safe Base64, padded or not, ignoring line breaks. Returns null if it is invalid. */
     private static @Nullable ByteString base64(String text) {
         String digits = text.indexOf('\n') < 0 && text.indexOf('\r') < 0
                 ? text
@@ -188,7 +187,7 @@ final class JsonDecoder {
         }
     }
 
-    /** A number, or a string that holds one, if it comes to an integer. */
+    /** Returns the current number or numeric string as an integer, or null if it is not one. */
     private @Nullable BigInteger integer() throws IOException {
         boolean mayBeNumber = in.currentToken().isNumeric() || in.currentToken() == JsonToken.VALUE_STRING;
         if (!mayBeNumber || !NUMBER.matcher(in.getText()).matches()) {
@@ -215,7 +214,7 @@ final class JsonDecoder {
                 : type.findValueByNumberCreatingIfUnknown(number.intValue());
     }
 
-    // ---- what is wrong ----
+    // ---- errors ----
 
     private InvalidProtocolBufferException unexpectedToken() {
         return new InvalidProtocolBufferException(

@@ -15,11 +15,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Writes messages as etcd does in JSON: fields by their names in the protocol, without those that are not set, and
- * 64-bit integers as strings.
+ * Writes messages in JSON as etcd does: with proto field names, without unset fields, and with 64-bit integers as
+ * strings.
  *
- * <p>A response may be a server-side view ({@code io.garboard.etcd.wire}), which has stored messages as bytes. They are
- * decoded one at a time as they are written, so that a long answer is not in memory twice.
+ * <p>A response may be a server-side type ({@code io.garboard.etcd.wire}), which holds stored messages as bytes. They
+ * are decoded one at a time as they are written, so that a large response is not in memory twice.
  *
  * <p>Source: protobuf's "JSON Mapping".
  */
@@ -27,7 +27,7 @@ public final class JsonEncoder {
 
     private JsonEncoder() {}
 
-    /** For a small response outside the gateway. */
+    /** Returns the message as a JSON string. Meant for small responses outside the gateway. */
     public static String text(Message message) {
         StringWriter text = new StringWriter();
         try (JsonGenerator json = new JsonFactory().createGenerator(text)) {
@@ -38,14 +38,14 @@ public final class JsonEncoder {
         return text.toString();
     }
 
-    /** Writes a message, or what is on the wire the same, as one of {@code type}. */
+    /** Writes the message as a JSON object of {@code type}, with which it must be wire-compatible. */
     static void write(Message message, Descriptor type, JsonGenerator json) throws IOException {
         json.writeStartObject();
         writeFields(message, type, json);
         json.writeEndObject();
     }
 
-    /** The same without the braces around it. */
+    /** Writes the message's fields as those of {@code type}, without the enclosing braces. */
     static void writeFields(Message message, Descriptor type, JsonGenerator json) throws IOException {
         for (Map.Entry<FieldDescriptor, Object> set : message.getAllFields().entrySet()) {
             FieldDescriptor field = type.findFieldByNumber(set.getKey().getNumber());
@@ -84,7 +84,7 @@ public final class JsonEncoder {
 
     private static void writeEnum(EnumValueDescriptor value, JsonGenerator json) throws IOException {
         if (value.getIndex() < 0) {
-            // The protocol has no name for it.
+            // An unknown enum value has no name, so write its number.
             json.writeNumber(value.getNumber());
         } else {
             json.writeString(value.getName());

@@ -13,7 +13,7 @@ import io.netty.buffer.ByteBufAllocator;
 import java.io.IOException;
 
 /**
- * What a status is in HTTP and JSON.
+ * Converts a gRPC status into an HTTP status and a JSON error body.
  *
  * <p>Source: {@code runtime/errors.go} of grpc-gateway.
  */
@@ -23,14 +23,14 @@ final class JsonErrors {
 
     private JsonErrors() {}
 
-    /** In place of an answer. */
+    /** Returns a complete HTTP error response for the status. */
     static HttpResponse response(Status status, ByteBufAllocator allocator) {
         JsonText text = new JsonText(allocator);
         text.add(json -> write(status, json));
         return HttpResponse.of(headers(status), HttpData.wrap(text.finish()));
     }
 
-    /** Ends the messages of a stream, or comes in place of them. */
+    /** Returns the JSON error line that ends a failed stream. */
     static HttpData line(Status status, ByteBufAllocator allocator) {
         JsonText text = new JsonText(allocator);
         text.add(json -> {

@@ -27,10 +27,10 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves etcd's methods in JSON: looks at a request's path and headers, and begins a {@link JsonCall}. Thread-safe.
+ * Serves etcd's methods in JSON: validates a request's path and headers, and starts a {@link JsonCall}. Thread-safe.
  *
- * <p>Web pages are kept out unless the operator has let some in: they can have a browser send any body to any address
- * that it reaches, but never without saying which origin the page is from.
+ * <p>Requests from web pages are refused unless {@code --cors} allows their origin. A page can make a browser post any
+ * body to any reachable address, but the browser always adds an Origin header.
  *
  * <p>Source: {@code server/embed/serve.go} of etcd, and {@code runtime/mux.go} of grpc-gateway.
  */
@@ -50,11 +50,11 @@ public final class JsonGateway {
     private final Map<String, String> paths;
 
     /**
-     * Prepares it for all of etcd's API.
+     * Creates a gateway for etcd's whole API.
      *
-     * @param maxMessageBytes of a message in gRPC's framing
-     * @param refusesNamedCallers asked with each request of a client whose certificate has a common name. Over gRPC
-     *     that name is a user's once there are users; here nobody is known by it, and should not believe to be
+     * @param maxMessageBytes the limit on a request's size in protobuf encoding
+     * @param refusesNamedCallers whether to refuse a client whose certificate has a common name; asked per request.
+     *     With authentication on, gRPC takes that name as the user, whereas the gateway would silently ignore it
      */
     public JsonGateway(Methods methods, int maxMessageBytes, Callers callers, BooleanSupplier refusesNamedCallers) {
         this(methods, maxMessageBytes, callers, refusesNamedCallers, GatewayPaths.METHODS);
@@ -74,20 +74,20 @@ public final class JsonGateway {
     }
 
     /**
-     * The same for nothing but what the pages of the console ask. Who has a certificate there is known by its name, as over
-     * gRPC: nobody passes on what browsers ask of it.
+     * Returns a gateway for only the console's methods. As over gRPC, a client certificate identifies the caller, since
+     * browsers connect to the console directly.
      */
     public JsonGateway forConsole() {
         return new JsonGateway(methods, maxMessageBytes, callers, () -> false, GatewayPaths.OF_CONSOLE);
     }
 
-    /** Adds all paths to a server. */
+    /** Installs the gateway under {@code /v3/} and {@code /v3beta/}. */
     public void install(ServerBuilder server, AccessRules access) {
         HttpService guarded = new AccessControl((ctx, request) -> answer(ctx, request, access), access);
         server.serviceUnder("/v3/", guarded).serviceUnder("/v3beta/", guarded);
     }
 
-    /** Answers one request; {@code ctx} has the path below {@code /v3/}. */
+    /** Serves one request. The mapped path of {@code ctx} must be relative to {@code /v3}. */
     public HttpResponse answer(ServiceRequestContext ctx, HttpRequest request, AccessRules access) {
         ClientConnection connection = callers.connection(ctx);
         if (!connection.caller().name().isEmpty() && refusesNamedCallers.getAsBoolean()) {
@@ -113,7 +113,7 @@ public final class JsonGateway {
                 stream,
                 timeoutNanos(request.headers().get(TIMEOUT)),
                 connection,
-                // As in etcd, nobody goes by a certificate on the gateway: it may be a reverse proxy's.
+                // As in etcd, the API gateway ignores the certificate's name: it may be a reverse proxy's.
                 paths.equals(GatewayPaths.OF_CONSOLE) ? connection.caller() : connection.unnamedCaller(),
                 ctx.eventLoop().withoutContext(),
                 ctx.alloc());
@@ -138,7 +138,7 @@ public final class JsonGateway {
                 : null;
     }
 
-    /** As in etcd, none at all is no limit. Negative if it is malformed. */
+    /** Parses {@code grpc-timeout}, or returns -1 if it is malformed. As in etcd, absent or zero means no limit. */
     private static long timeoutNanos(@Nullable String header) {
         try {
             long nanos = header == null ? 0 : GrpcTimeout.parseNanos(header);

@@ -11,19 +11,19 @@ import io.grpc.Status;
 import io.netty.buffer.ByteBufAllocator;
 
 /**
- * What goes back to the client: a message in JSON or any number of them, each in a line of its own, or a status.
+ * Frames a JSON call's response: one message, a stream of messages with one per line, or an error.
  *
  * <p>Source: {@code runtime/handler.go} of grpc-gateway.
  */
 record JsonResponse(ByteBufAllocator allocator) implements ResponseFraming {
 
-    /** The second header is what etcd passes on of its own gRPC answer. */
+    /** Includes {@code grpc-metadata-content-type}, which etcd's gateway forwards from its gRPC response. */
     private static final ResponseHeaders HEADERS = ResponseHeaders.builder(HttpStatus.OK)
             .contentType(MediaType.JSON)
             .add("grpc-metadata-content-type", "application/grpc")
             .build();
 
-    /** Without a message there is nothing to say of what it is. */
+    /** The headers of a response without messages, which has no content type. */
     private static final ResponseHeaders EMPTY = ResponseHeaders.of(HttpStatus.OK);
 
     @Override

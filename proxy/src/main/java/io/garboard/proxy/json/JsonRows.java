@@ -10,8 +10,8 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rows of a long answer, written as JSON while they are read: by the thread that reads, and without any of them staying
- * on the heap. Filled by one thread and then handed to another; whoever has it calls {@link #finish} or {@link #clear}.
+ * Encodes the rows of a large response as JSON on the thread that reads them, so that they do not accumulate on the
+ * heap. Filled by one thread, then handed to another. The last owner must call {@link #finish} or {@link #clear}.
  */
 final class JsonRows implements AnswerBuffer {
 
@@ -21,10 +21,10 @@ final class JsonRows implements AnswerBuffer {
     private @Nullable JsonText text;
     private long rowBytes;
 
-    /** All rows come here one after the other. */
+    /** A scratch buffer that is reused for each row. */
     private ByteBuffer row = ByteBuffer.allocate(0);
 
-    /** Whether there is one, from its start to its position. */
+    /** Whether {@link #row} holds a row, from its start to its position, that is not written as JSON yet. */
     private boolean waiting;
 
     JsonRows(ByteBufAllocator allocator) {
@@ -63,7 +63,7 @@ final class JsonRows implements AnswerBuffer {
         return present;
     }
 
-    /** What the rows take on the wire. */
+    /** Returns the size of the rows in protobuf encoding. */
     long sizeBytes() {
         takeRow();
         return rowBytes;
@@ -73,7 +73,7 @@ final class JsonRows implements AnswerBuffer {
         return sizeBytes() == 0;
     }
 
-    /** The answer: the rows, and {@code rest}, which has none. Nothing is left here. */
+    /** Returns the JSON of the rows and of the other fields in {@code rest}. The caller takes ownership of it. */
     ByteBuf finish(Message rest, Descriptor type) {
         JsonText whole = begun();
         text = null;

@@ -12,9 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A text in JSON that is written into pieces of pooled memory, each of which is sent as it is: a long one is never
- * copied to make room. Filled by one thread and then handed to another; whoever has it calls {@link #finish} or {@link
- * #drop}.
+ * JSON output in a list of pooled buffers, so that a long text is never copied to grow or to be sent. Filled by one
+ * thread, then handed to another. The last owner must call {@link #finish} or {@link #drop}.
  */
 final class JsonText {
 
@@ -42,7 +41,7 @@ final class JsonText {
         }
     }
 
-    /** Adds to the text. If that fails, there is none any more. */
+    /** Appends to the text. If that fails, the whole text is released. */
     void add(Part part) {
         try {
             part.write(json);
@@ -55,7 +54,7 @@ final class JsonText {
         }
     }
 
-    /** The text. Nothing is left here. */
+    /** Returns the complete text. The caller takes ownership of the buffer. */
     ByteBuf finish() {
         add(JsonGenerator::close);
         if (pieces.size() == 1) {
@@ -72,7 +71,7 @@ final class JsonText {
         pieces.clear();
     }
 
-    /** Each piece has as much room as all before it together, or as is needed now, up to a limit. */
+    /** Returns a writable buffer, adding one if the last is full. Buffer sizes grow with the text, up to 1 MiB. */
     private ByteBuf pieceWithRoom(int neededBytes) {
         if (!pieces.isEmpty() && pieces.get(pieces.size() - 1).isWritable()) {
             return pieces.get(pieces.size() - 1);

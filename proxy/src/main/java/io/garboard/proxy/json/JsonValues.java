@@ -7,18 +7,17 @@ import io.netty.util.ByteProcessor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes the body of a request apart into JSON's values, which follow each other with or without white space. It looks
- * for the end of each alone: whether what is in between is JSON is for {@link JsonDecoder} to say. Confined to an event
- * loop.
+ * Splits a request body into consecutive JSON values, which white space may separate. It only finds the end of each
+ * value; {@link JsonDecoder} checks the syntax. Confined to an event loop.
  */
 final class JsonValues implements HttpCall.BodyReader {
 
     private final ByteBufAllocator allocator;
 
-    /** Begins with the next value, or white space before it. */
+    /** The unconsumed bytes, starting at the next value or the white space before it. */
     private @Nullable ByteBuf bytes;
 
-    /** How many of them have been looked at. */
+    /** The number of unconsumed bytes that have been scanned. */
     private int seen;
 
     private final Brackets brackets = new Brackets();
@@ -40,9 +39,8 @@ final class JsonValues implements HttpCall.BodyReader {
     }
 
     /**
-     * The next value, valid until {@link #skip} or {@link #close}; of what cannot be one, the first byte.
-     *
-     * @return null if it is not here as a whole
+     * Returns the next object or array, valid until {@link #skip} or {@link #close}, or null if it is incomplete. For
+     * any other input the result ends after the first byte that is not white space.
      */
     @Nullable
     ByteBuf next() {
@@ -57,13 +55,13 @@ final class JsonValues implements HttpCall.BodyReader {
             return all.slice(start, seen);
         }
         if (brackets.areBalanced()) {
-            // Nothing but white space.
+            // Only white space is buffered, so discard it.
             close();
         }
         return null;
     }
 
-    /** Goes on to the value after {@link #next}. */
+    /** Advances past the value that {@link #next} returned. */
     void skip() {
         ByteBuf all = bytes;
         if (all != null) {
@@ -75,7 +73,7 @@ final class JsonValues implements HttpCall.BodyReader {
         }
     }
 
-    /** What is here of a value that goes on. */
+    /** Returns the number of buffered bytes of an incomplete value. */
     int unfinishedBytes() {
         return bytes == null ? 0 : bytes.readableBytes();
     }
@@ -94,7 +92,7 @@ final class JsonValues implements HttpCall.BodyReader {
         }
     }
 
-    /** Stops at the bracket that ends a value, and at anything else that is outside of all brackets. */
+    /** Scans to the bracket that closes a value, or to the first byte outside all brackets that is not white space. */
     private static final class Brackets implements ByteProcessor {
 
         private int open;

@@ -1,7 +1,7 @@
 /**
- * The API in JSON over HTTP, as etcd's gateway has it: the same calls as over gRPC, in another framing.
+ * etcd's JSON gateway: the same calls as over gRPC, framed as JSON over HTTP.
  *
- * <p>Starting point: {@link io.garboard.proxy.json.JsonGateway}. Everything else here is loaded with the first request.
+ * <p>Starting point: {@link io.garboard.proxy.json.JsonGateway}. Most other classes load on the first request.
  */
 @NullMarked
 package io.garboard.proxy.json;

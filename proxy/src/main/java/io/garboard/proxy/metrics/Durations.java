@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /** etcd's histograms of durations, with etcd's buckets. Observed from core loops, read at every scrape. */
 public final class Durations {
 
-    /** Each is named after etcd's; buckets double from the first one. */
+    /** The histograms, under etcd's metric names. Each bucket's bound is twice the previous one. */
     public enum Kind {
         WAL_FSYNC("etcd_disk_wal_fsync_duration_seconds", 1_000, 14, "The latency distributions of fsync of the log."),
         WAL_WRITE("etcd_disk_wal_write_duration_seconds", 1_000, 14, "The latency distributions of writing the log."),
@@ -73,12 +73,12 @@ public final class Durations {
                 .register(registry);
     }
 
-    /** How many are going on now. */
+    /** Returns the mutable count behind {@code etcd_disk_defrag_inflight}. */
     public AtomicInteger defragmentationsUnderWay() {
         return defragmentations;
     }
 
-    /** Registers the histogram, or finds it if it is there. */
+    /** Returns an observer for the histogram, which is registered if it does not exist yet. */
     public static DurationObserver register(Kind kind, MeterRegistry registry) {
         Timer timer = Timer.builder(kind.metricName)
                 .description(kind.help)
@@ -95,7 +95,6 @@ public final class Durations {
         return buckets;
     }
 
-    /** Where to report durations of this kind. */
     public DurationObserver observer(Kind kind) {
         return Objects.requireNonNull(observers.get(kind));
     }

@@ -4,7 +4,7 @@ import io.grpc.Status;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/** What is counted about one gRPC method. Written from event loops and core loops, read at every scrape. */
+/** The counters of one gRPC method. Written from event loops and core loops, read at every scrape. */
 public final class GrpcMethodMetrics {
 
     private final String type;
@@ -29,19 +29,19 @@ public final class GrpcMethodMetrics {
         }
     }
 
-    /** Takes the time a call took; only there when latencies are measured. */
+    /** Records a call's duration. Used only with {@code --metrics=extensive}. */
     @FunctionalInterface
     interface LatencyRecorder {
         void recordNanos(long nanos);
     }
 
-    /** Bytes of all messages of all methods, without their frames. */
+    /** The total message bytes of all methods, excluding gRPC's frame headers. */
     static final class ByteCounts {
         final LongAdder received = new LongAdder();
         final LongAdder sent = new LongAdder();
     }
 
-    /** Counts a call that begins; give the result to {@link #callEnded}. */
+    /** Counts a started call, and returns the start time to pass to {@link #callEnded}. */
     public long callStarted() {
         started.increment();
         return System.nanoTime();

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class GrpcMetrics {
 
-    /** Versions beyond this many are counted as unknown: a client chooses the text, and a series costs memory. */
+    /** Further client API versions are counted as "unknown": clients choose the text, and each series costs memory. */
     private static final int MAX_API_VERSIONS = 64;
 
     private static final int MAX_API_VERSION_CHARS = 256;
@@ -78,7 +78,7 @@ public final class GrpcMetrics {
         return resources;
     }
 
-    /** The counters of one method, registered at once. */
+    /** Creates and registers the counters of one method. */
     public GrpcMethodMetrics method(MethodDescriptor<?, ?> descriptor) {
         String type = typeName(descriptor.getType());
         String service = java.util.Objects.requireNonNull(descriptor.getServiceName());
@@ -132,7 +132,7 @@ public final class GrpcMetrics {
         return nanos -> timer.record(nanos, TimeUnit.NANOSECONDS);
     }
 
-    /** Counts a request of a client that says which version of etcd's API it was built for. */
+    /** Counts a request by the etcd API version that its client reports. */
     public void clientRequest(boolean stream, String apiVersion) {
         Map<String, LongAdder> counts = stream ? streamClients : unaryClients;
         LongAdder count = counts.get(apiVersion);
@@ -163,7 +163,7 @@ public final class GrpcMetrics {
         };
     }
 
-    /** Go's spelling: {@code DEADLINE_EXCEEDED} is {@code DeadlineExceeded}, and {@code CANCELLED} has one l. */
+    /** Returns the code's name in Go's spelling, such as {@code DeadlineExceeded} or {@code Canceled}. */
     static String codeName(Status.Code code) {
         if (code == Status.Code.OK) {
             return "OK";

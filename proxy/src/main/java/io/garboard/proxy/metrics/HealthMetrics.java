@@ -9,7 +9,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Counts the outcomes of health checks, under etcd's names. Any thread. */
+/** Counts the outcomes of health checks, under etcd's metric names. Thread-safe. */
 public final class HealthMetrics {
 
     private static final String SUCCESS = "success";
@@ -23,7 +23,7 @@ public final class HealthMetrics {
 
     public HealthMetrics(MeterRegistry registry) {
         this.registry = registry;
-        // Counters in etcd, whose names lack the suffix that the registry would give to a counter.
+        // These are counters in etcd, but gauges here, since the registry would append _total to a counter's name.
         Gauge.builder("etcd_server_health_success", healthy, LongAdder::sum)
                 .description("The total number of successful health checks")
                 .register(registry);
@@ -32,12 +32,12 @@ public final class HealthMetrics {
                 .register(registry);
     }
 
-    /** An answer of {@code /health}. */
+    /** Counts one response of {@code /health}. */
     public void health(boolean success) {
         (success ? healthy : unhealthy).increment();
     }
 
-    /** The outcome of one check of {@code /livez} or {@code /readyz}. The names are ours, so the series are few. */
+    /** Counts one check of {@code /livez} or {@code /readyz}. Check names are fixed, so the series are bounded. */
     public void check(String type, String name, boolean success) {
         String key = type + "/" + name;
         result(key, type, name).set(success ? 1 : 0);

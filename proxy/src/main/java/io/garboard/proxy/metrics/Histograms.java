@@ -4,10 +4,10 @@ import io.prometheus.metrics.core.metrics.Histogram;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.util.stream.IntStream;
 
-/** Histograms for hot paths. Micrometer's timers also track a moving maximum, and read the clock for it at each sample. */
+/** Creates histograms for hot paths. Micrometer's timers read the clock at each sample, for a moving maximum. */
 record Histograms(PrometheusRegistry registry) {
 
-    /** Registers one whose buckets double from {@code first} on. */
+    /** Registers a histogram whose bucket bounds start at {@code first} and double. */
     Histogram doubling(String name, String help, double first, int buckets, String... labels) {
         return Histogram.builder()
                 .name(name)

@@ -16,8 +16,8 @@ import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 
 /**
- * Puts the figures of a member under etcd's names, with etcd's types: some names that end in {@code _total} are gauges. The
- * meters hold it weakly: {@link MetricsRegistry#beforeScrape} with {@link #refresh} keeps it, and up to date.
+ * Registers a member's metrics with etcd's names and types, so some {@code _total} names are gauges. Pass
+ * {@link #refresh} to {@link MetricsRegistry#beforeScrape}; that also keeps the weakly referenced sources alive.
  */
 public final class MemberMeters {
 
@@ -31,7 +31,7 @@ public final class MemberMeters {
     private final MultiGauge prefixLimits;
     private final Member member;
     private final Supplier<String> agreedVersion;
-    /** A counter in etcd, too. */
+    /** A counter in etcd, but a gauge here, since the registry would append {@code _total} to a counter's name. */
     private final MultiGauge failedPromotions;
 
     public MemberMeters(MeterRegistry registry, Member member, Versions versions) {
@@ -76,7 +76,7 @@ public final class MemberMeters {
         }
     }
 
-    /** Brings the series up to date that come and go: to be called before the registry is read. Any thread. */
+    /** Updates the metrics whose label sets change. Call before each scrape. Thread-safe. */
     public void refresh() {
         List<MultiGauge.Row<?>> rows = new ArrayList<>();
         for (String reason : metrics.learnerPromotionsFailed().keySet()) {
@@ -106,7 +106,7 @@ public final class MemberMeters {
     }
 
     private void refreshSpace() {
-        // Prometheus's own "namespace" label names the member's Pod.
+        // The label is "resource_namespace" because Prometheus sets "namespace" to that of the member's Pod.
         refusals.register(metrics.refusals().stream()
                 .map(refusal -> Tags.of(
                         "cause",

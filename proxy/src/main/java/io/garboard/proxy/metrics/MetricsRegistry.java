@@ -21,8 +21,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where all metrics live: those of the process and the JVM from the start, those of the member and the proxy once they are
- * bound. Thread-safe.
+ * The registry of all metrics. It registers the process, JVM and duration metrics itself; the member and the listeners
+ * add theirs later. Thread-safe.
  */
 public final class MetricsRegistry implements MetricsScrape, AutoCloseable {
 
@@ -31,7 +31,7 @@ public final class MetricsRegistry implements MetricsScrape, AutoCloseable {
     private final Durations durations;
     private final List<Runnable> beforeScrape = new CopyOnWriteArrayList<>();
 
-    /** The registry's own search goes through all meters. */
+    /** An index of the meters, since Micrometer's search by name scans all of them. */
     private final Map<String, List<Meter>> byName = new ConcurrentHashMap<>();
 
     public MetricsRegistry() {
@@ -46,7 +46,6 @@ public final class MetricsRegistry implements MetricsScrape, AutoCloseable {
         collectors.bindTo(registry);
     }
 
-    /** For registering meters. */
     public MeterRegistry meters() {
         return registry;
     }
@@ -73,12 +72,11 @@ public final class MetricsRegistry implements MetricsScrape, AutoCloseable {
                 .register(registry);
     }
 
-    /** Histograms that the core fills. */
     public Durations durations() {
         return durations;
     }
 
-    /** Has a task run before each scrape, on its thread: for series that come into being with the first event. */
+    /** Adds a task that runs on the scraping thread before each scrape, for example to register new series. */
     public void beforeScrape(Runnable task) {
         beforeScrape.add(task);
     }
@@ -96,8 +94,8 @@ public final class MetricsRegistry implements MetricsScrape, AutoCloseable {
     }
 
     /**
-     * etcd's names are written as they are given, since they do not follow the library's conventions; names in dots are the
-     * library's own, and follow them.
+     * Leaves names without dots, such as etcd's, unchanged, since they do not follow Micrometer's conventions. Dotted
+     * names are Micrometer's own, and are converted as usual.
      */
     private static final class EtcdNames implements NamingConvention {
         private final NamingConvention ofLibrary = new PrometheusNamingConvention();

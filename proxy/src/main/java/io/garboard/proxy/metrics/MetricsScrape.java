@@ -1,6 +1,6 @@
 package io.garboard.proxy.metrics;
 
-/** Writes all metrics in Prometheus' text format. Any thread. */
+/** Writes all metrics in Prometheus' text format. Thread-safe. */
 @FunctionalInterface
 public interface MetricsScrape {
 

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
 
-/** Requests, commands and compactions, under etcd's names, labels and buckets. Any thread. */
+/** The metrics of requests, applied commands and compactions, with etcd's names, labels and buckets. Thread-safe. */
 final class OperationMetrics implements OperationObserver {
 
     private final Series requests;
@@ -88,7 +88,7 @@ final class OperationMetrics implements OperationObserver {
         lastCompactionSeconds = System.currentTimeMillis() / 1000;
     }
 
-    /** Finds a series without the list of labels that the library would allocate for each sample. */
+    /** Caches a histogram's series, since the Prometheus client allocates a list of labels for each lookup. */
     private static final class Series {
         private final Map<String, DistributionDataPoint> succeeded = new ConcurrentHashMap<>();
         private final Map<String, DistributionDataPoint> failed = new ConcurrentHashMap<>();

@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** Reads a few figures from Linux's {@code /proc/self}. What cannot be read is 0. Thread-safe. */
+/** Reads process statistics from Linux's {@code /proc/self}. An unreadable value is reported as 0. Thread-safe. */
 final class ProcFiles {
 
     private static final Path SELF = Path.of("/proc/self");
@@ -52,7 +52,7 @@ final class ProcFiles {
         return ipExt("OutOctets");
     }
 
-    /** Names and numbers come in two lines with the same prefix. */
+    /** Returns an IpExt counter from {@code net/netstat}, where one line has the names and the next the values. */
     private static double ipExt(String column) {
         List<String> names = List.of();
         for (String line : lines("net/netstat")) {

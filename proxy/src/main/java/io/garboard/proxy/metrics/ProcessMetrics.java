@@ -8,10 +8,7 @@ import io.micrometer.core.instrument.binder.MeterBinder;
 import java.lang.management.ManagementFactory;
 import java.util.function.ToDoubleFunction;
 
-/**
- * The process as every Prometheus client reports it, from the JVM and from Linux's {@code /proc}; where there is none, its
- * figures are left out.
- */
+/** Prometheus's standard process metrics. Those that come from {@code /proc} are omitted where it does not exist. */
 final class ProcessMetrics implements MeterBinder {
 
     private static final UnixOperatingSystemMXBean SYSTEM = systemBean();

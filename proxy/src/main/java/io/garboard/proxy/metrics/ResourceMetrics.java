@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 
 /** Counts KV requests and their bytes by Kubernetes resource, in a bounded number of series. Thread-safe. */
 public final class ResourceMetrics {
-    /** For built-in resources, and again for custom ones, which must not crowd them out. */
+    /** The limit on resource labels. Custom resources count separately, so they cannot crowd out built-in ones. */
     static final int RESOURCES_MAX = 100;
 
     private static final String OTHER = "other";
@@ -31,13 +31,13 @@ public final class ResourceMetrics {
         this.other = register(OTHER);
     }
 
-    /** Keys outside Kubernetes are not named: anybody may read the metrics. */
+    /** Returns the target's resource and namespace. Non-Kubernetes keys are "other", since metrics are public. */
     public KubernetesKey name(KvTarget target) {
         KubernetesKey key = kubernetes.parseDirectory(target.directory());
         return key.isKubernetes() && !key.resource().isEmpty() ? key : new KubernetesKey("", OTHER, "", "");
     }
 
-    /** Only a request that succeeded adds a resource, so that a client without rights cannot. */
+    /** Counts a request. Only a successful one can add a resource label, so unauthorized clients create no series. */
     public void count(KvTarget target, long receivedBytes, long sentBytes, boolean succeeded) {
         String resource = name(target).resource();
         Map<String, Counters> group = resource.indexOf('.') < 0 ? builtIn : custom;

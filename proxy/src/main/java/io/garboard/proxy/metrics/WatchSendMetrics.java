@@ -3,7 +3,7 @@ package io.garboard.proxy.metrics;
 import io.garboard.etcd.wire.WatchResponse;
 import io.prometheus.metrics.core.datapoints.DistributionDataPoint;
 
-/** How long it takes to encode watch responses and hand them to the connection. Any thread. */
+/** Measures the time to encode watch responses and hand them to the connection. Thread-safe. */
 public final class WatchSendMetrics {
 
     private final DistributionDataPoint events;

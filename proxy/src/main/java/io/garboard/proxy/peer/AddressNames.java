@@ -19,8 +19,8 @@ import javax.naming.directory.DirContext;
 import javax.naming.directory.InitialDirContext;
 
 /**
- * Whether an address belongs to a certificate's DNS names. The JDK tells one name of an address, and etcd considers all, so
- * the hosts file and the PTR records are read here. Blocks.
+ * Checks whether an IP address belongs to a certificate's DNS names. The JDK's reverse lookup returns only one name,
+ * while etcd considers all, so this class reads the hosts file and the PTR records itself. Lookups block.
  *
  * <p>Source: {@code isHostInDNS} in etcd's {@code client/pkg/transport/listener_tls.go}.
  */
@@ -43,7 +43,7 @@ final class AddressNames {
         }
         List<BooleanSupplier> lookups = new ArrayList<>();
         patterns.forEach(name -> lookups.add(() -> resolvesTo(name, address)));
-        // As in Go, an entry in the hosts file hides what DNS says.
+        // As in Go, an entry in the hosts file overrides reverse DNS.
         if (listed.isEmpty()) {
             lookups.add(() -> matches(systemName(address), patterns));
             lookups.add(() -> !confirmedNames(address, patterns).isEmpty());
@@ -51,7 +51,7 @@ final class AddressNames {
         return anyOf(lookups);
     }
 
-    /** Runs all at once, since a lookup that gets no answer takes longer than a handshake may. */
+    /** Runs the lookups in parallel, because a DNS timeout is longer than the handshake's timeout. */
     static boolean anyOf(List<BooleanSupplier> lookups) {
         CompletableFuture<Boolean> found = new CompletableFuture<>();
         CompletableFuture<?>[] running = lookups.stream()
@@ -67,7 +67,7 @@ final class AddressNames {
         return found.join();
     }
 
-    /** Whoever owns an address chooses its PTR records, so a name counts only if it leads back. */
+    /** The owner of an address controls its PTR records, so a name counts only if it resolves to the address. */
     private static List<String> confirmedNames(InetAddress address, List<String> patterns) {
         return ptrRecords(address).stream()
                 .filter(name -> matches(List.of(name), patterns))
@@ -95,13 +95,13 @@ final class AddressNames {
         }
     }
 
-    /** Covers the other sources in nsswitch.conf. */
+    /** Does a reverse lookup with the system's resolver, which uses all sources in nsswitch.conf. */
     private static List<String> systemName(InetAddress address) {
         String name = address.getCanonicalHostName();
         return name.equals(address.getHostAddress()) ? List.of() : List.of(name);
     }
 
-    /** Asks the servers in resolv.conf, or localhost if there are none. */
+    /** Queries the DNS servers in resolv.conf, or localhost if there are none. */
     @SuppressWarnings("BanJNDI") // reads DNS records as text, and looks up no object
     private static List<String> ptrRecords(InetAddress address) {
         Properties settings = new Properties();

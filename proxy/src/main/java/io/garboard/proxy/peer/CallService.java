@@ -15,7 +15,7 @@ import io.garboard.core.peer.wire.PeerRequest;
 import io.garboard.core.peer.wire.PeerResponse;
 import java.util.concurrent.CompletableFuture;
 
-/** Takes the other members' calls. Thread-safe. */
+/** Serves unary calls from other members. Thread-safe. */
 final class CallService implements HttpService {
 
     private final PeerContext context;
@@ -53,7 +53,7 @@ final class CallService implements HttpService {
 
             @Override
             public void fail(PeerFailure failure) {
-                // Not executed, and the caller may know it; or nobody knows.
+                // 409 tells the caller that the request was not executed; 503 leaves the outcome unknown.
                 response.complete(HttpResponse.of(
                         failure.isNotExecuted() ? HttpStatus.CONFLICT : HttpStatus.SERVICE_UNAVAILABLE));
             }

@@ -28,9 +28,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A certificate that names hosts or addresses is only taken from there, as in etcd: the caller's address must be one of its
- * addresses, or belong to one of its names. The verdict is kept with the connection, since a TLS session can be
- * resumed from another address. Thread-safe.
+ * Checks a peer's source address, as etcd does: if the peer's certificate has IP or DNS SANs, the address must match
+ * one. A successful DNS check is cached per connection, not per TLS session, because a session can be resumed from
+ * another address. Thread-safe.
  */
 final class ClientAddressCheck extends SimpleDecoratingHttpService {
 
@@ -51,7 +51,7 @@ final class ClientAddressCheck extends SimpleDecoratingHttpService {
     public HttpResponse serve(ServiceRequestContext ctx, HttpRequest req) throws Exception {
         SSLSession session = ctx.sslSession();
         X509Certificate certificate = session == null ? null : certificate(session);
-        // A caller on a socket file has no address.
+        // A caller on a Unix socket has no IP address to check.
         boolean addressless = ctx.remoteAddress() instanceof DomainSocketAddress;
         if (session == null || certificate == null || addressless) {
             return unwrap().serve(ctx, req);

@@ -11,7 +11,7 @@ import java.security.GeneralSecurityException;
 import java.util.concurrent.CompletionException;
 import javax.net.ssl.SSLException;
 
-/** Sentences for what went wrong on a connection. */
+/** Classifies the failures of peer connections, and describes them for operators. */
 final class ConnectionFailures {
 
     private ConnectionFailures() {}
@@ -29,7 +29,7 @@ final class ConnectionFailures {
         return new LinkError(kind, text(failure));
     }
 
-    /** A connection that this side has ended, or that the other one has ended in order. */
+    /** Returns the error for a connection that this member aborted, or that the peer closed gracefully. */
     static LinkError ended(String reason) {
         return new LinkError(LinkError.Kind.OTHER, reason);
     }
@@ -45,7 +45,7 @@ final class ConnectionFailures {
                 && String.valueOf(cause.getMessage()).contains("refused");
     }
 
-    /** The cause behind the library's wrappers. */
+    /** Returns the underlying cause of the failure, without wrapper exceptions. */
     static Throwable root(Throwable failure) {
         Throwable cause = failure;
         while (isWrapper(cause) && cause.getCause() != null) {
@@ -54,7 +54,7 @@ final class ConnectionFailures {
         return cause;
     }
 
-    /** What is wrong with a certificate is said by the innermost cause alone. */
+    /** TLS exceptions count as wrappers, because only their innermost cause says what is wrong with a certificate. */
     private static boolean isWrapper(Throwable failure) {
         return failure instanceof DecoderException
                 || failure instanceof CompletionException

@@ -4,10 +4,10 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Remembers that a member of another cluster, or of another history of this one, takes this member for its peer. Thread-safe. */
+/** Remembers the last request that was rejected as coming from another cluster or origin. Thread-safe. */
 final class ForeignCallers {
 
-    /** Such a member calls again within a second for as long as it runs. */
+    /** How long a rejection is reported. A rejected member retries at least once a second while it runs. */
     private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private record Call(String refusal, long nanos) {}
@@ -18,7 +18,7 @@ final class ForeignCallers {
         last = new Call(refusal, System.nanoTime());
     }
 
-    /** Who was refused in the last moments, and why. */
+    /** Returns the last rejected member and the reason, unless that is older than {@link #RECENT_NANOS}. */
     Optional<String> recent() {
         return Optional.ofNullable(last)
                 .filter(call -> System.nanoTime() - call.nanos < RECENT_NANOS)

@@ -10,12 +10,12 @@ import io.netty.buffer.Unpooled;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Cuts what arrives on a stream into frames. What is not yet whole is kept as it came, in pieces, and is only copied
- * into the entries. Confined to an event loop.
+ * Splits the bytes of a peer stream into frames. An incomplete frame stays in the buffers in which it arrived, so its
+ * bytes are copied only once, into the Raft entries. Confined to an event loop.
  */
 final class FrameReader {
 
-    /** Takes what was in the frames. */
+    /** Receives the decoded frames. */
     interface Sink {
         void message(Message message);
 
@@ -37,9 +37,9 @@ final class FrameReader {
     }
 
     /**
-     * Takes over {@code data} and hands on every frame that is whole.
+     * Takes ownership of {@code data}, and passes every complete frame to the sink.
      *
-     * @throws MalformedMessageException if it makes no sense; nothing more may be added then
+     * @throws MalformedMessageException if a frame is malformed; no more data may be added afterwards
      */
     void add(ByteBuf data) throws MalformedMessageException {
         CompositeByteBuf waiting = pieces;
@@ -91,7 +91,7 @@ final class FrameReader {
         sink.probe(buffer.readLong());
     }
 
-    /** Lets go of what is not whole. Idempotent. */
+    /** Releases the buffers of an incomplete frame. Idempotent. */
     void close() {
         if (pieces != null) {
             pieces.release();
@@ -99,7 +99,7 @@ final class FrameReader {
         }
     }
 
-    /** Reads one frame out of a buffer that holds more. */
+    /** A view of one frame in a buffer that may hold several. */
     private static final class ByteBufSource implements MessageReader.Source {
 
         private ByteBuf buffer;
@@ -109,7 +109,7 @@ final class FrameReader {
             this.buffer = empty;
         }
 
-        /** The next {@code length} bytes of {@code source}, whose reader index moves on with every read. */
+        /** Selects the next {@code length} bytes of {@code source}. Reads advance its reader index. */
         void frame(ByteBuf source, int length) {
             buffer = source;
             end = source.readerIndex() + length;

@@ -7,13 +7,13 @@ import io.netty.buffer.ByteBufAllocator;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/** Puts messages into one buffer, each in its frame. Confined to an event loop. */
+/** Encodes Raft messages as length-prefixed frames. Confined to an event loop. */
 final class FrameWriter {
 
     private final MessageWriter messages = new MessageWriter();
 
     /**
-     * One buffer of exactly the right size.
+     * Encodes the batch into one buffer of exactly the required size.
      *
      * @param contentBytes the sum of the messages' sizes
      */

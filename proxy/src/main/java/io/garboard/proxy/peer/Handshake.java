@@ -12,15 +12,19 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Decides whether a request is one of another member of the same cluster, meant for this member. Thread-safe. */
+/**
+ * Validates the headers of a peer request. The protocol version and the cluster ID must match, the origins must not
+ * conflict, and the request must be addressed to this member. The sender must not have been removed, or have lost its
+ * data. Thread-safe.
+ */
 final class Handshake {
 
     private static final Logger LOG = LoggerFactory.getLogger(Handshake.class);
 
-    /** Etcd's words, which operators know. */
+    /** Matches etcd's error text, which operators recognize. */
     static final String REMOVED = "the member has been permanently removed from the cluster";
 
-    /** Of a member that votes again after it forgot its votes and what it acknowledged. */
+    /** The reason for rejecting a member that has forgotten its votes and the entries that it acknowledged. */
     static final String LOST = "the member has run before, and its data is gone";
 
     static final String OTHER_HISTORY = "origin mismatch: the two members come from different restores or foundings of"
@@ -47,19 +51,18 @@ final class Handshake {
         this.handler = handler;
     }
 
-    /** Why a request is turned away. */
     record Refusal(HttpStatus status, String reason) {
         HttpResponse response() {
             return HttpResponse.of(status, MediaType.PLAIN_TEXT_UTF_8, reason);
         }
     }
 
-    /** Null if the request is welcome. */
+    /** Returns why the request is refused, or null if it is accepted. Repeated refusals are logged once. */
     @Nullable
     Refusal check(RequestHeaders headers) {
         Refusal refusal = decide(headers);
         if (refusal != null) {
-            // What a stranger writes is not trusted to be short or to be text.
+            // Log only the parsed ID: the raw header is untrusted, and may be long or binary.
             String from = id(headers, PeerProtocol.FROM) == null
                     ? "an unknown member"
                     : "member " + Long.toHexString(from(headers));
@@ -108,8 +111,8 @@ final class Handshake {
     }
 
     /**
-     * Whether the other side of a stream, which these headers are from, has less than it once had. What it acknowledged may
-     * be needed for a majority, so nothing is taken from it and nothing is given to it.
+     * Returns whether the peer that sent these headers has run before, but now has no data. A quorum may have depended
+     * on the entries that it acknowledged, so no messages are exchanged with it.
      */
     static boolean hasLostHistory(PeerHandler handler, long memberId, HttpHeaders headers) {
         return headers.contains(PeerProtocol.NO_HISTORY) && handler.isStarted(memberId);
@@ -128,7 +131,7 @@ final class Handshake {
         return new Refusal(HttpStatus.PRECONDITION_FAILED, reason);
     }
 
-    /** The sender of a request that was let in. */
+    /** Returns the sender's member ID. The request must have passed {@link #check}. */
     static long from(RequestHeaders headers) {
         Long id = id(headers, PeerProtocol.FROM);
         if (id == null) {

@@ -28,14 +28,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The network between members over HTTP/2, plain or with mutual TLS. To each other member this one keeps two
- * connections with one endless stream each ({@link StreamKind}); calls share the first, snapshots have their own.
+ * The peer network over HTTP/2, in plaintext or with TLS. This member keeps two connections to each peer, with one
+ * long-lived stream each ({@link StreamKind}). Calls share the control connection, and each snapshot gets its own.
  *
- * <p>Life: {@link #start}, then any use from any thread, then {@link #close}.
+ * <p>Thread-safe. Call {@link #start} once before use, and {@link #close} at the end.
  */
 public final class HttpPeerNetwork implements PeerNetwork {
 
-    /** What runs while the network is open. */
+    /** The components that exist only while the network is started. */
     private record Running(PeerLinks links, PeerCalls calls, OutboundSnapshots snapshots, StreamService streams) {}
 
     private final PeerConfig config;
@@ -52,7 +52,7 @@ public final class HttpPeerNetwork implements PeerNetwork {
     private boolean closed;
 
     /**
-     * Prepares everything and opens nothing.
+     * Creates a network that opens no socket until {@link #start}.
      *
      * @throws IOException if a TLS file cannot be read or used; the message names it
      */
@@ -61,9 +61,9 @@ public final class HttpPeerNetwork implements PeerNetwork {
     }
 
     /**
-     * The same for a server.
+     * Creates a network that also serves a self-managed member's status, and knows the peer URLs in the flags.
      *
-     * @param status of a self-managed member; null until it may be told
+     * @param status supplies that status, or null while there is none to serve
      */
     public HttpPeerNetwork(
             PeerConfig config, MeterRegistry meters, Supplier<@Nullable ManagedStatus> status, PeerUrlFlags flags)
@@ -103,7 +103,7 @@ public final class HttpPeerNetwork implements PeerNetwork {
                 new SplittableRandom());
         PeerLinks links = new PeerLinks(context);
         PeerServices services = new PeerServices(context, links, status, foreign);
-        // On the thread that sends, so that a reply needs no other.
+        // The listeners share the event loop that sends, so a reply needs no thread handoff.
         PeerListeners opened = new PeerListeners(config, tls, clients.loop().parent(), blocking, services::install);
         listeners = opened;
         running = new Running(
@@ -114,12 +114,12 @@ public final class HttpPeerNetwork implements PeerNetwork {
         }
     }
 
-    /** Where other members connect, with the ports that the system chose. */
+    /** Returns the peer listeners' URLs, with the ports that were actually bound. */
     public synchronized List<ListenUrl> listenUrls() {
         return listeners == null ? List.of() : listeners.urls();
     }
 
-    /** Reads the TLS files now instead of within a few seconds. */
+    /** Reloads changed TLS files now, without waiting for the periodic check. */
     public void reloadTls() {
         if (tls != null) {
             tls.reloadIfChanged();
@@ -184,12 +184,12 @@ public final class HttpPeerNetwork implements PeerNetwork {
         return link == null ? Optional.empty() : link.recentError();
     }
 
-    /** The member of another cluster or history that was turned away in the last moments, and why. */
+    /** Returns which member of another cluster or origin was rejected in the last few seconds, and why. */
     public Optional<String> foreignCaller() {
         return foreign.recent();
     }
 
-    /** Why a member is not reached; empty if it is, or if that was not tried yet. */
+    /** Returns why a member is unreachable; empty if it is connected, or if no attempt has failed yet. */
     String lastFailure(long memberId) {
         Running now = running;
         PeerLink link = now == null ? null : now.links().find(memberId);

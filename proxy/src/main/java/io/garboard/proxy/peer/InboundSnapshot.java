@@ -20,8 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One snapshot as it arrives: each piece is stored before the next one is asked for, so the receiver's disk sets the pace.
- * The receiver's methods run on blocking threads, one after another; all else is confined to the connection's event loop.
+ * Receives one snapshot. Each chunk is stored before the next is requested, so the disk exerts backpressure. The
+ * {@link SnapshotReceiver} is called on the blocking executor, one call at a time. Everything else is confined to the
+ * connection's event loop.
  */
 final class InboundSnapshot implements Subscriber<HttpObject> {
 
@@ -59,7 +60,7 @@ final class InboundSnapshot implements Subscriber<HttpObject> {
         this.timer = metrics.receivingSnapshot();
     }
 
-    /** Tells the sender where to begin, and begins. */
+    /** Tells the sender the offset to start at, and starts reading the request body. */
     void start(HttpRequest request, long fromByte) {
         receivedTo = fromByte;
         response.write(ResponseHeaders.builder(HttpStatus.OK)
@@ -98,7 +99,7 @@ final class InboundSnapshot implements Subscriber<HttpObject> {
         }
     }
 
-    /** On a thread that may block. */
+    /** Runs on the blocking executor. */
     private void store(ByteBuf piece) {
         try {
             receiver.write(piece.nioBuffer());
@@ -134,7 +135,7 @@ final class InboundSnapshot implements Subscriber<HttpObject> {
         if (receivedTo < sizeBytes) {
             breakOff("it ended after " + receivedTo + " of " + sizeBytes + " bytes");
         } else if (storing) {
-            // The end is not asked for, so it may come while the last piece is on its way to the disk.
+            // onComplete needs no demand, so it can arrive while the last chunk is still being written.
             isWhole = true;
         } else {
             end();
@@ -147,7 +148,7 @@ final class InboundSnapshot implements Subscriber<HttpObject> {
         }
     }
 
-    /** On a thread that may block. */
+    /** Runs on the blocking executor. */
     private void complete() {
         String outcome = PeerProtocol.DELIVERED;
         try {
@@ -160,7 +161,7 @@ final class InboundSnapshot implements Subscriber<HttpObject> {
         answer(outcome);
     }
 
-    /** Gives up, once nothing is being stored. */
+    /** Aborts the transfer. If a chunk is being stored, the abort is deferred until that write ends. */
     private void breakOff(String reason) {
         if (storing) {
             broken = reason;
@@ -177,7 +178,7 @@ final class InboundSnapshot implements Subscriber<HttpObject> {
     }
 
     private void answer(String text) {
-        // If it cannot be written any more, nobody reads it.
+        // The write fails only if the response is closed, so the sender could not read the text anyway.
         var unused = response.tryWrite(HttpData.ofUtf8(text));
         response.close();
     }

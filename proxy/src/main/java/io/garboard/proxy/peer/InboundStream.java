@@ -28,8 +28,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One stream of another member, as it arrives here. Ends when the other side ends it, sends what is no message, or is
- * silent for too long. Confined to its connection's event loop, but for {@link #close}.
+ * The receiving end of a peer's message stream. It ends when the peer closes it, sends a malformed frame, or is silent
+ * for too long. Confined to its connection's event loop, except for {@link #close}.
  */
 final class InboundStream implements Subscriber<HttpObject>, FrameReader.Sink {
 
@@ -84,7 +84,7 @@ final class InboundStream implements Subscriber<HttpObject>, FrameReader.Sink {
         return kind;
     }
 
-    /** Says yes and takes what comes from now on. */
+    /** Accepts the stream with a 200 response, and starts reading its frames. */
     HttpResponse serve(HttpRequest request, long silenceMillis) {
         ResponseHeadersBuilder headers = ResponseHeaders.builder(HttpStatus.OK);
         origin = Handshake.origin(request.headers());
@@ -147,7 +147,7 @@ final class InboundStream implements Subscriber<HttpObject>, FrameReader.Sink {
 
     @Override
     public void probe(long nonce) {
-        // This member may have learned its own origin since the handshake.
+        // Check the origin again: this member may have learned its own since the handshake.
         if (origin.conflictsWith(handler.origin())) {
             close(Handshake.OTHER_HISTORY);
         }
@@ -156,7 +156,7 @@ final class InboundStream implements Subscriber<HttpObject>, FrameReader.Sink {
 
     private void echo(long nonce) {
         echoedNanos = System.nanoTime();
-        // A member sends the next probe once this one has come back; whoever floods gets one answer at a time.
+        // At most one echo is queued, even under a flood of probes. A well-behaved peer waits for each echo.
         if (echo.isDone()
                 && response.tryWrite(HttpData.wrap(alloc.buffer(Long.BYTES).writeLong(nonce)))) {
             echo = response.whenConsumed();
@@ -182,7 +182,7 @@ final class InboundStream implements Subscriber<HttpObject>, FrameReader.Sink {
         response.close();
     }
 
-    /** Ends it from this side. Any thread. */
+    /** Ends the stream from the receiving side. Thread-safe. */
     void close(String reason) {
         loop.execute(() -> end(reason));
     }

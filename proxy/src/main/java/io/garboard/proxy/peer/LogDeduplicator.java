@@ -5,7 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 
-/** Remembers what was logged, so that a caller who comes again and again fills no disk. Forgets the oldest. Thread-safe. */
+/** Remembers the latest distinct log messages, so that a retrying peer cannot flood the log. Thread-safe. */
 final class LogDeduplicator {
 
     private static final int MAX_REMEMBERED = 256;

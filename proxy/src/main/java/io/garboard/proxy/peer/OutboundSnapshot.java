@@ -22,8 +22,8 @@ import org.reactivestreams.Subscriber;
 import org.reactivestreams.Subscription;
 
 /**
- * One snapshot on its way to one member: the next chunk is read once the last one has been written out. Confined to the
- * snapshots' event loop, but for the reading of a chunk.
+ * Sends one snapshot to one member. The next chunk is read once the previous one has been written to the socket.
+ * Confined to the snapshot event loop, except that chunks are read on the blocking executor.
  */
 final class OutboundSnapshot implements Publisher<HttpObject>, Subscription, Subscriber<HttpObject> {
 
@@ -56,7 +56,7 @@ final class OutboundSnapshot implements Publisher<HttpObject>, Subscription, Sub
         this.timer = metrics.sendingSnapshot();
     }
 
-    /** The request's headers with what the receiver must know first. */
+    /** Returns the request headers, which describe the snapshot to the receiver. */
     static RequestHeaders headers(PeerConfig config, long to, SnapshotHeader header) {
         return PeerProtocol.request(config.clusterId(), config.memberId(), to, PeerProtocol.SNAPSHOT)
                 .add(PeerProtocol.SNAPSHOT_LEADER_TERM, Long.toString(header.leaderTerm()))
@@ -67,7 +67,7 @@ final class OutboundSnapshot implements Publisher<HttpObject>, Subscription, Sub
                 .build();
     }
 
-    /** Whether anything moved since the last time this was asked. */
+    /** Returns whether the transfer has made progress since the previous call. */
     boolean takeProgress() {
         boolean moved = progress;
         progress = false;
@@ -131,14 +131,14 @@ final class OutboundSnapshot implements Publisher<HttpObject>, Subscription, Sub
         blocking.execute(() -> read(from));
     }
 
-    /** On a thread that may block. */
+    /** Runs on the blocking executor. */
     private void read(long from) {
         int length = (int) Math.min(CHUNK_BYTES, sizeBytes - from);
         ByteBuf chunk;
         try {
             chunk = PooledByteBufAllocator.DEFAULT.directBuffer(length, length);
         } catch (OutOfMemoryError e) {
-            // Clients can use up direct memory for a moment.
+            // Clients can exhaust direct memory temporarily, so only this transfer fails.
             loop.execute(() -> fail("cannot read the snapshot: " + e.getMessage()));
             return;
         }

@@ -9,10 +9,10 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
-/** Sends snapshots, each on a stream of its own, on connections that nothing else uses. Thread-safe. */
+/** Sends snapshots, each on a dedicated connection. Thread-safe. */
 final class OutboundSnapshots {
 
-    /** The receiver may have to check gigabytes before it answers. */
+    /** The stall timeout, in multiples of {@code silenceMillis}. The receiver may have gigabytes to verify. */
     private static final int STALL_SILENCES = 24;
 
     private final PeerContext context;

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Requests with an answer, on the connection of the control stream. Thread-safe. */
+/** Sends unary calls to other members, on the connection of the control stream. Thread-safe. */
 final class PeerCalls {
 
     private static final Logger LOG = LoggerFactory.getLogger(PeerCalls.class);
@@ -64,7 +64,7 @@ final class PeerCalls {
             return;
         }
         if (!response.status().equals(HttpStatus.OK)) {
-            // An answer that the asked member could not give is not a refusal at the door.
+            // After a 5xx the peer may have executed the request, so that must not be reported as REFUSED.
             callback.fail(response.status().isServerError() ? PeerFailure.CONNECTION_LOST : PeerFailure.REFUSED);
             return;
         }

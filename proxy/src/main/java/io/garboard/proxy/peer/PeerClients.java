@@ -14,7 +14,7 @@ final class PeerClients {
 
     private final PeerConfig.Timing timing;
     private final @Nullable PeerTls tls;
-    /** One thread for the streams and calls, one for snapshots. */
+    /** The thread for Raft message streams and calls. Snapshots have their own. */
     private final EventLoopGroup messageLoop = new EventLoops(1, "garboard-peers").group();
 
     private final EventLoopGroup snapshotLoop = new EventLoops(1, "garboard-peer-snapshots").group();
@@ -24,7 +24,7 @@ final class PeerClients {
         this.tls = tls;
     }
 
-    /** @param loop one of these two */
+    /** @param loop {@link #loop()} or {@link #snapshotLoop()} */
     PeerConnection connect(PeerEndpoint peer, EventLoop loop) {
         return PeerConnection.open(peer, tls, timing.connectMillis(), loop);
     }
@@ -37,7 +37,7 @@ final class PeerClients {
         return snapshotLoop.next();
     }
 
-    /** Closes all connections; nothing is called back any more afterwards. */
+    /** Closes all connections by shutting down the event loops, and waits up to two seconds for each loop. */
     void close() {
         List.of(messageLoop.shutdownGracefully(0, 1, SECONDS), snapshotLoop.shutdownGracefully(0, 1, SECONDS))
                 .forEach(end -> end.awaitUninterruptibly(2, SECONDS));

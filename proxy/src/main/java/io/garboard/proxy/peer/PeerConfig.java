@@ -7,11 +7,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a member's network between members needs to know.
+ * The configuration of a member's peer network.
  *
  * @param listenUrls where other members connect
- * @param tls for listeners and for calls to URLs whose scheme asks for it; null if there is none
- * @param versions answered on {@code GET /version}
+ * @param tls used by listeners and outgoing connections whose URL scheme requires TLS; null if not configured
+ * @param versions served on {@code GET /version}
  * @param reusePort whether listeners set SO_REUSEPORT
  */
 public record PeerConfig(
@@ -34,7 +34,7 @@ public record PeerConfig(
         }
     }
 
-    /** Without SO_REUSEPORT. */
+    /** Creates a configuration without SO_REUSEPORT. */
     public PeerConfig(
             long clusterId,
             long memberId,
@@ -46,25 +46,25 @@ public record PeerConfig(
         this(clusterId, memberId, listenUrls, tls, versions, timing, limits, false);
     }
 
-    /** With default times and limits. */
+    /** Returns a configuration with the default timeouts and limits. */
     public static PeerConfig of(
             long clusterId, long memberId, List<ListenUrl> listenUrls, @Nullable PeerTlsConfig tls, Versions versions) {
         return new PeerConfig(clusterId, memberId, listenUrls, tls, versions, Timing.DEFAULT, Limits.DEFAULT);
     }
 
     /**
-     * How patient the network is.
+     * The timeouts and intervals of the peer network.
      *
-     * @param connectMillis for a TCP connection, and again for the answer to the handshake
-     * @param probeMillis between two probes of a connection
-     * @param silenceMillis a probe that is not answered for so long ends the connection
-     * @param backoffMinMillis wait before the second round over a member's URLs; doubles with each round
-     * @param backoffMaxMillis longest such wait
+     * @param connectMillis the TCP connect timeout; connecting and the handshake together may take twice as long
+     * @param probeMillis the interval between liveness probes on a connection
+     * @param silenceMillis how long to wait for a probe's echo before disconnecting; tripled for the bulk stream
+     * @param backoffMinMillis the backoff after all of a member's URLs have failed; doubles with each round
+     * @param backoffMaxMillis the maximum backoff
      */
     public record Timing(
             long connectMillis, long probeMillis, long silenceMillis, long backoffMinMillis, long backoffMaxMillis) {
 
-        /** Etcd's where it has one: a connection that is silent for 5 s is dead. */
+        /** Follows etcd where it has an equivalent: a connection that is silent for 5 s is dead. */
         public static final Timing DEFAULT = new Timing(2_000, 1_000, 5_000, 50, 1_000);
 
         public Timing {
@@ -77,25 +77,23 @@ public record PeerConfig(
             }
         }
 
-        /** The same with other times between attempts to connect. */
         public Timing withBackoff(long minMillis, long maxMillis) {
             return new Timing(connectMillis, probeMillis, silenceMillis, minMillis, maxMillis);
         }
 
-        /** The same with other times for noticing a dead member. */
         public Timing withProbes(long everyMillis, long deadAfterMillis) {
             return new Timing(connectMillis, everyMillis, deadAfterMillis, backoffMinMillis, backoffMaxMillis);
         }
     }
 
     /**
-     * How much may wait for one member.
+     * The limits on traffic to one peer.
      *
-     * @param queuedMessages on one stream; what does not fit is dropped
-     * @param controlBytes of messages without entries
-     * @param bulkBytes of messages with entries; a single larger one is taken if nothing else waits
-     * @param frameBytes the largest message that is sent or taken
-     * @param callsUnderWay at a time, to one member
+     * @param queuedMessages the capacity of each stream's send queue; further messages are dropped
+     * @param controlBytes the capacity of the queue for messages without entries
+     * @param bulkBytes the capacity of the queue for messages with entries; an empty queue accepts one larger message
+     * @param frameBytes the largest message that is sent or accepted
+     * @param callsUnderWay the maximum number of concurrent calls
      */
     public record Limits(int queuedMessages, int controlBytes, int bulkBytes, int frameBytes, int callsUnderWay) {
 
@@ -107,7 +105,7 @@ public record PeerConfig(
             }
         }
 
-        /** The same with another limit on waiting messages and bytes with entries. */
+        /** Returns a copy with the given {@code queuedMessages} and {@code bulkBytes}. */
         public Limits withQueue(int messages, int bytes) {
             return new Limits(messages, controlBytes, bytes, frameBytes, callsUnderWay);
         }

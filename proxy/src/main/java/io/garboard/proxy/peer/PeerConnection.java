@@ -52,7 +52,7 @@ final class PeerConnection {
         this.ready = loop.newPromise();
     }
 
-    /** Begins to connect. A failure is reported to the requests. */
+    /** Starts connecting in the background. If that fails, every request on the connection fails. */
     static PeerConnection open(PeerEndpoint peer, @Nullable PeerTls tls, long connectMillis, EventLoop loop) {
         PeerConnection connection = new PeerConnection(peer, loop);
         loop.execute(() -> {
@@ -114,7 +114,7 @@ final class PeerConnection {
         });
     }
 
-    /** The request's body is pulled as fast as the connection takes it. Aborting either side resets the stream. */
+    /** Sends a request, streaming its body with backpressure. Aborting the request or response resets the stream. */
     HttpResponse execute(HttpRequest request) {
         HttpResponseWriter response = HttpResponse.streaming();
         ready.addListener(connected -> {
@@ -154,7 +154,7 @@ final class PeerConnection {
         }
     }
 
-    /** Fails the open requests. */
+    /** Closes the connection, and fails its open requests. */
     void close() {
         if (!loop.isShutdown()) {
             loop.execute(() -> fail(ClosedSessionException.get()));
@@ -172,7 +172,7 @@ final class PeerConnection {
         ready.tryFailure(failure);
         ChannelHandlerContext first = socket == null ? null : socket.pipeline().firstContext();
         if (first != null) {
-            // Below HTTP/2 and TLS, whose farewells a dead peer would never read.
+            // Bypass the HTTP/2 and TLS handlers: a dead peer would never read their GOAWAY and close_notify.
             var unused = first.close();
         }
     }

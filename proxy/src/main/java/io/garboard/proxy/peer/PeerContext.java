@@ -6,12 +6,12 @@ import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
 
 /**
- * What the parts of one member's network share.
+ * The dependencies that the components of one member's peer network share.
  *
- * @param process tells this start from every other with the same member id
+ * @param process a random ID that distinguishes this process from others with the same member ID
  * @param loop runs the streams and calls to other members
- * @param blocking for reading and writing files
- * @param jitter spreads attempts to connect; used on the loop alone
+ * @param blocking runs file I/O
+ * @param jitter randomizes the reconnect backoff; confined to {@code loop}
  */
 record PeerContext(
         PeerConfig config,

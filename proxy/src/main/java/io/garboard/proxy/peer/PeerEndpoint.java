@@ -17,29 +17,29 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One address of a peer URL.
+ * One resolved address of a peer URL.
  *
- * @param host the URL's, which TLS verifies; null for a unix socket
+ * @param host the URL's host, which TLS verifies; null for a Unix socket
  */
 record PeerEndpoint(String url, boolean isTls, @Nullable String host, SocketAddress address) {
 
-    /** Never shut down: a lookup cannot be interrupted, and must not delay a member's stop. */
+    /** Runs DNS lookups. Never shut down: a lookup cannot be interrupted, and must not delay a member's shutdown. */
     static final Executor LOOKUPS = ProcessThreads.shared();
 
-    /** Asks the system's resolver, on another thread. Yields at least one address, in the order to try them. */
+    /** Resolves the URL with the system's resolver, on another thread. Yields at least one address, in dial order. */
     static CompletableFuture<List<PeerEndpoint>> resolve(String url) {
         return CompletableFuture.supplyAsync(() -> lookUp(url), LOOKUPS);
     }
 
     private static List<PeerEndpoint> lookUp(String url) {
-        // The membership API takes a user, a query and a fragment, as etcd's does. None says where to connect.
+        // Strip the user info, query and fragment. The membership API accepts them in a peer URL, as etcd's does.
         ListenUrl parsed = ListenUrl.parse(url.replaceFirst("^(https?://)(?:[^?#]*@)?([^?#]*).*", "$1$2"));
         boolean isTls = parsed.scheme().isTls();
         if (parsed.scheme().isUnix()) {
             return List.of(new PeerEndpoint(url, isTls, null, new DomainSocketAddress(parsed.path())));
         }
         String host = IDN.toASCII(parsed.host().replace("%25", "%"));
-        // Certificates have neither a trailing dot nor an IPv6 zone.
+        // Strip a trailing dot and an IPv6 zone, which the names in certificates never have.
         String name = host.replaceFirst("\\.$|%.*", "");
         try {
             List<PeerEndpoint> found = new ArrayList<>();

@@ -43,7 +43,7 @@ final class PeerExchange extends SimpleChannelInboundHandler<Object> {
         this.connectionFailure = connectionFailure;
     }
 
-    /** Does nothing to a response that is complete. */
+    /** Fails the response, unless it is already complete, and aborts the request. */
     void fail(Throwable cause) {
         response.close(cause);
         request.abort();
@@ -62,7 +62,7 @@ final class PeerExchange extends SimpleChannelInboundHandler<Object> {
         var unusedWrite = stream.writeAndFlush(new DefaultHttp2HeadersFrame(headers))
                 .addListener(sent -> {
                     if (!sent.isSuccess()) {
-                        // Such as when the stream ids have run out: only a new connection helps.
+                        // Fail the whole connection: if stream IDs have run out, only a new one helps.
                         stream.parent().pipeline().fireExceptionCaught(sent.cause());
                     }
                 });
@@ -100,7 +100,7 @@ final class PeerExchange extends SimpleChannelInboundHandler<Object> {
         fail(cause);
     }
 
-    /** Asks for the next piece once the last one is in the socket. */
+    /** Writes the request body. Requests the next chunk once the previous one has been written to the socket. */
     private final class Body implements Subscriber<HttpObject> {
         private final Channel stream;
         private @Nullable Subscription subscription;
@@ -118,7 +118,7 @@ final class PeerExchange extends SimpleChannelInboundHandler<Object> {
         @Override
         public void onNext(HttpObject piece) {
             ChannelFuture writing = stream.writeAndFlush(new DefaultHttp2DataFrame(((HttpData) piece).byteBuf()));
-            // A write fails only with its stream, which ends the response.
+            // A failed write needs no handling: the stream has failed too, which ends the response.
             writing.addListener(written -> {
                 if (written.isSuccess()) {
                     Objects.requireNonNull(subscription).request(1);

@@ -20,14 +20,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Everything that goes from this member to one other: its streams, and where calls go. Confined to the network's event
- * loop, but for what is marked.
+ * The outbound link to one peer: the control and bulk streams, and the connection for calls. Confined to the network's
+ * event loop, except for the section marked as thread-safe.
  */
 final class PeerLink implements PeerStream.Owner {
 
     private static final Logger LOG = LoggerFactory.getLogger(PeerLink.class);
 
-    /** A connection that loses entries breaks less often than this. */
+    /** How long an error stays visible after a reconnect, so that a flapping link is reported without gaps. */
     private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private final long memberId;
@@ -48,10 +48,10 @@ final class PeerLink implements PeerStream.Owner {
     private volatile long lastErrorNanos;
     private boolean closed;
 
-    /** Whether the control stream has worked since the member was last reported as exited. */
+    /** Whether the control stream has been up since the peer's process was last reported to have exited. */
     private boolean wasRunning;
 
-    /** @param isConnected whether the link to a member works */
+    /** @param isConnected tests whether the link to a given member ID is up */
     PeerLink(PeerAddress address, PeerContext context, LongPredicate isConnected) {
         this.isConnected = isConnected;
         this.memberId = address.memberId();
@@ -64,7 +64,7 @@ final class PeerLink implements PeerStream.Owner {
         this.bulk = new PeerStream(StreamKind.BULK, memberId, urls, context, this);
     }
 
-    // ---- any thread ----
+    // ---- thread-safe methods ----
 
     long memberId() {
         return memberId;
@@ -76,7 +76,7 @@ final class PeerLink implements PeerStream.Owner {
         return connected;
     }
 
-    /** Queues a message for {@link #signal} to send, or drops it and says so. */
+    /** Queues a message for {@link #signal} to send, or drops it and notifies the handler. */
     void offer(Message message) {
         PeerStream stream = StreamKind.of(message) == StreamKind.BULK ? bulk : control;
         SendQueue.Offer offer = stream.offer(message);
@@ -95,13 +95,13 @@ final class PeerLink implements PeerStream.Owner {
         bulk.signal();
     }
 
-    /** Where calls go; null while the control stream is down. */
+    /** Returns the connection for calls, or null while the control stream is down. */
     @Nullable
     PeerConnection client() {
         return client;
     }
 
-    /** Since when both streams work; 0 if one does not. */
+    /** Returns the {@code System.nanoTime()} since which both streams have been up, or 0 if one is down. */
     long activeSinceNanos() {
         return activeSinceNanos;
     }
@@ -110,7 +110,7 @@ final class PeerLink implements PeerStream.Owner {
         return bulk.hasReportedProgress();
     }
 
-    /** Why the last attempt to connect failed, or what broke the connection last; empty while the member is reached. */
+    /** Returns why the last connection attempt failed or the last connection broke; empty while connected. */
     String lastFailure() {
         return lastFailure;
     }
@@ -120,7 +120,7 @@ final class PeerLink implements PeerStream.Owner {
                 .filter(error -> activeSinceNanos == 0 || System.nanoTime() - lastErrorNanos < RECENT_NANOS);
     }
 
-    /** Whether the sender of this stream is the member, and not a copy of it. */
+    /** Returns false if an inbound stream seems to come from a process that runs on a copy of the member's disk. */
     boolean admits(RequestHeaders headers) {
         Whereabouts.Verdict verdict = whereabouts.called(
                 headers.get(PeerProtocol.PROCESS, ""),
@@ -143,7 +143,7 @@ final class PeerLink implements PeerStream.Owner {
         return Long.toHexString(memberId);
     }
 
-    // ---- the event loop ----
+    // ---- methods confined to the event loop ----
 
     void connect() {
         control.connect();
@@ -158,7 +158,10 @@ final class PeerLink implements PeerStream.Owner {
         dialWhereItIs();
     }
 
-    /** Otherwise a copy could complete a second quorum, on this side of a partition. */
+    /**
+     * Returns whether a quorum is connected without this peer. Only then is a new address that the peer announces safe
+     * to dial: otherwise a copy of the peer could complete a second quorum, on this side of a partition.
+     */
     private boolean hasQuorumWithoutIt() {
         List<ClusterMember> voters = context.handler().clusterMembers().stream()
                 .filter(member -> !member.learner())
@@ -239,7 +242,7 @@ final class PeerLink implements PeerStream.Owner {
         }
     }
 
-    /** Says once what is wrong, until it is something else. */
+    /** Records a stream's failure, and logs it if the reason is new. Reports fatal refusals to the handler. */
     private void tell(boolean wasUp, boolean wasActive, @Nullable HttpStatus refusal, LinkError error) {
         if (HttpStatus.GONE.equals(refusal)) {
             context.handler().removed(memberId);
@@ -247,7 +250,7 @@ final class PeerLink implements PeerStream.Owner {
             context.handler().lostHistory(memberId);
         }
         if (wasUp && !wasActive && refusal == null) {
-            // The other stream's break, most often for the same reason, was told already.
+            // The other stream's failure, which usually has the same cause, has already been logged.
             return;
         }
         lastErrorNanos = System.nanoTime();

@@ -8,11 +8,11 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The links to all other members. Thread-safe: changes are made under a lock, and seen by senders as a whole. */
+/** The links to all other members. Thread-safe: updates are made under a lock, and published atomically. */
 final class PeerLinks {
 
     private final PeerContext context;
-    /** Replaced as a whole; clusters are small, so a look over it beats a map. */
+    /** Copy-on-write. Clusters are small, so a linear search is faster than a map. */
     private volatile List<PeerLink> links = List.of();
 
     private boolean closed;
@@ -85,7 +85,7 @@ final class PeerLinks {
         }
     }
 
-    /** When this returns, none of them connects any more: what they would need for it may be closed. Not on the loop. */
+    /** Closes all links, and waits until none can reconnect. Must not be called on the event loop. */
     void close() {
         List<PeerLink> last = end();
         context.loop().submit(() -> last.forEach(PeerLink::close)).awaitUninterruptibly();

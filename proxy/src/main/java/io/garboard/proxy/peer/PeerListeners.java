@@ -25,20 +25,20 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The server on the peer URLs. Confined to the thread that starts and stops the network. */
+/** The HTTP server that listens on the peer URLs. Confined to the thread that starts and stops the network. */
 final class PeerListeners {
 
     private static final Logger LOG = LoggerFactory.getLogger(PeerListeners.class);
 
-    /** A frame is only seen once it is whole, so a larger one would make a slow link look silent. */
+    /** The maximum HTTP/2 frame size. Frames are delivered whole, so larger ones make a slow link look silent. */
     private static final int FRAME_BYTES = 64 << 10;
 
     private static final int STREAM_WINDOW_BYTES = 4 << 20;
     private static final int CONNECTION_WINDOW_BYTES = 16 << 20;
 
-    /** Each member has a connection for each kind of stream, one for calls and one for snapshots, and may come anew. */
+    /** Each peer needs a connection per stream kind and one for snapshots. The rest is headroom for reconnects. */
     private static final int MAX_CONNECTIONS = 128;
-    /** A member pings every second at most. */
+    /** The minimum interval between a peer's HTTP/2 pings. Members ping at most once a second. */
     private static final long MIN_PING_MILLIS = 500;
 
     private static final int MAX_STREAMS = 10_000;
@@ -54,7 +54,7 @@ final class PeerListeners {
     private @Nullable Server server;
     private List<ListenUrl> urls = List.of();
 
-    /** @param loop serves the connections, and is the caller's to end */
+    /** @param loop serves the connections; the caller must shut it down */
     PeerListeners(
             PeerConfig config,
             @Nullable PeerTls tls,
@@ -88,7 +88,7 @@ final class PeerListeners {
         ServerBuilder builder = Server.builder()
                 .workerGroup(loop, false)
                 .bossGroupFactory(EventLoops::acceptor)
-                // The library's own meters are not wanted: etcd's take their place.
+                // Discard Armeria's metrics: the etcd-compatible ones replace them.
                 .meterRegistry(new CompositeMeterRegistry())
                 .maxRequestLength(0)
                 .requestTimeoutMillis(0)
@@ -99,7 +99,7 @@ final class PeerListeners {
                 .http2MaxStreamsPerConnection(MAX_STREAMS)
                 .http2InitialStreamWindowSize(STREAM_WINDOW_BYTES)
                 .http2InitialConnectionWindowSize(CONNECTION_WINDOW_BYTES)
-                // A member that gives up many calls must not lose its connection.
+                // No limit on RST_STREAM: a member that cancels many calls must not lose its connection.
                 .http2MaxResetFramesPerWindow(0, 0)
                 .gracefulShutdownTimeout(Duration.ZERO, Duration.ZERO)
                 .disableServerHeader()
@@ -126,7 +126,7 @@ final class PeerListeners {
         return builder.build();
     }
 
-    /** With the ports that the system chose. */
+    /** Returns the listen URLs, with the ports that were actually bound. */
     List<ListenUrl> urls() {
         return urls;
     }

@@ -14,10 +14,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 
-/** The figures of the network between members, under etcd's names. Any thread. */
+/** The metrics of the peer network, under etcd's names. Thread-safe. */
 public final class PeerMetrics {
 
-    /** Ids come from requests: beyond this many, strangers share one set of series. */
+    /** Bounds label cardinality, since member IDs come from requests. Further members are counted under ID 0. */
     private static final int MAX_MEMBERS = 64;
 
     private static final Duration RTT_FIRST_BUCKET = Duration.ofNanos(100_000);
@@ -27,7 +27,7 @@ public final class PeerMetrics {
     private final String local;
     private final Map<Long, ForMember> members = new ConcurrentHashMap<>();
 
-    /** Registers in {@code registry} as members are met. */
+    /** Creates the metrics. Each peer's meters are added to {@code registry} on first use. */
     public PeerMetrics(MeterRegistry registry, long memberId) {
         this.registry = registry;
         this.local = Long.toHexString(memberId);
@@ -42,7 +42,7 @@ public final class PeerMetrics {
         return members.computeIfAbsent(counted, ForMember::new);
     }
 
-    /** What is counted about one other member. A series exists from its first event on, as in etcd. */
+    /** The metrics for one peer. The series of failures and timings appear with their first event, as in etcd. */
     final class ForMember {
         final LongAdder sentBytes = new LongAdder();
         final LongAdder receivedBytes = new LongAdder();
@@ -110,7 +110,7 @@ public final class PeerMetrics {
             receiveFailures.increment();
         }
 
-        /** Once a second at most. */
+        /** Called at most once a second, so looking up the timer on each call is cheap enough. */
         void roundTrip(long nanos) {
             roundTrips.register(registry).record(nanos, TimeUnit.NANOSECONDS);
         }
@@ -132,7 +132,7 @@ public final class PeerMetrics {
         }
     }
 
-    /** A counter whose series begins to exist when there is something to count. */
+    /** A counter that is registered on its first increment. */
     private final class RareCount {
         private final String name;
         private final String help;
@@ -165,7 +165,7 @@ public final class PeerMetrics {
         return buckets;
     }
 
-    /** The figures of snapshots one way between two members, under etcd's names. */
+    /** The metrics of the snapshots sent to one peer, or received from it, under etcd's names. */
     static final class SnapshotMetrics {
 
         private static final Duration FIRST_BUCKET = Duration.ofMillis(100);
@@ -178,14 +178,14 @@ public final class PeerMetrics {
         private final LongAdder successes = new LongAdder();
         private final LongAdder failures = new LongAdder();
 
-        /** @param verb send or receive */
+        /** @param verb "send" or "receive", for the metric names and descriptions */
         SnapshotMetrics(MeterRegistry registry, String verb, Tags tags) {
             this.registry = registry;
             this.verb = verb;
             this.tags = tags;
         }
 
-        /** A snapshot on its way. Told once how it ended. */
+        /** A snapshot transfer in progress. Call {@link #ended} exactly once. */
         @FunctionalInterface
         interface Underway {
             void ended(boolean success);
@@ -220,7 +220,7 @@ public final class PeerMetrics {
                     .record(nanos, TimeUnit.NANOSECONDS);
         }
 
-        /** A counter in etcd, whose name lacks the suffix that the registry would give to a counter. */
+        /** Registers a counter as a gauge, since the registry would add a {@code _total} that etcd's name lacks. */
         private void count(String suffix, LongAdder source, String help) {
             Gauge.builder(name(suffix), source, LongAdder::sum)
                     .tags(tags)

@@ -11,10 +11,10 @@ import io.netty.util.AsciiString;
 import java.util.List;
 
 /**
- * Names and numbers of the protocol between members.
+ * The paths, headers and constants of the peer protocol.
  *
- * <p>Every request says who asks whom: protocol version, cluster, sender, receiver, the ids in hexadecimal. A stream is one
- * request that does not end; its body is frames, its response echoes probes:
+ * <p>A member's request carries the protocol version and, in hexadecimal, the cluster, sender and receiver IDs. A
+ * stream is one long-lived request. Its body is a sequence of frames, and its response echoes the probes:
  *
  * <pre>
  * frame    = length (4 bytes, big-endian, of what follows) content
@@ -30,10 +30,10 @@ final class PeerProtocol {
     static final String MESSAGES = BASE + "messages/";
     static final String CALL = BASE + "call";
     static final String SNAPSHOT = BASE + "snapshot";
-    /** A {@code ManagedStatus}. Needs no handshake: the caller may have no cluster yet. */
+    /** Serves a {@code ManagedStatus}. Needs no handshake, because the caller may have no cluster yet. */
     static final String STATUS = BASE + "status";
 
-    /** The same for a caller that waits on etcd's data. Every member answers it, self-managed or not. */
+    /** Serves a {@code ManagedStatus} to peers that wait to import etcd's data. Every member serves this path. */
     static final String IMPORT = BASE + "import";
 
     static final AsciiString VERSION_HEADER = AsciiString.cached("garboard-protocol");
@@ -41,31 +41,34 @@ final class PeerProtocol {
     static final AsciiString FROM = AsciiString.cached("garboard-from");
     static final AsciiString TO = AsciiString.cached("garboard-to");
 
-    /** Where the sender of a stream is reached, separated by commas; absent if it does not know yet. */
+    /** The comma-separated peer URLs of a stream's sender; absent if the sender does not know them yet. */
     static final AsciiString PEER_URLS = AsciiString.cached("garboard-peer-urls");
 
     /**
-     * There if the sender of a stream, or of the answer to one, holds nothing but what its cluster was founded with: it has
+     * Present on a stream's request or response if its sender holds only the cluster's bootstrap state: the sender has
      * never run, or has lost its data.
      */
     static final AsciiString NO_HISTORY = AsciiString.cached("garboard-no-history");
 
-    /** There if the sender of a stream has a leader, and knows that its receiver has run. Earlier releases send none. */
+    /** Present if a stream's sender has a leader, and knows that the receiver has run. Older releases omit it. */
     static final AsciiString RECEIVER_IS_MISSED = AsciiString.cached("garboard-receiver-is-missed");
 
-    /** The same for c9857fa0, which itself sends it without a leader too. */
+    /**
+     * Sent along with {@link #RECEIVER_IS_MISSED} for an older release, which reads this header instead. Ignored on
+     * receipt, because that release also sends it without a leader.
+     */
     static final AsciiString RECEIVER_HAS_RUN = AsciiString.cached("garboard-receiver-has-run");
 
     /** The peer URLs at which the sender of a status request asks to be added, separated by commas. */
     static final AsciiString JOIN_AT = AsciiString.cached("garboard-join-at");
 
-    /** Random for each start: of the sender of a stream, or of the response to one. Earlier releases send none. */
+    /** The sender's random ID, new at each start, on a stream's request and response. Older releases omit it. */
     static final AsciiString PROCESS = AsciiString.cached("garboard-process");
 
     /** The advertised peer URLs of the sender of a stream, if they are not those in the member list. */
     static final AsciiString MOVED_TO = AsciiString.cached("garboard-moved-to");
 
-    /** The {@code HistoryOrigin} of the sender of a stream, or of the response to one. Earlier releases send none. */
+    /** The sender's {@code HistoryOrigin}, on a stream's request and response. Older releases omit it. */
     static final AsciiString ORIGIN = AsciiString.cached("garboard-origin");
 
     static final AsciiString SNAPSHOT_LEADER_TERM = AsciiString.cached("garboard-snapshot-leader-term");
@@ -75,17 +78,20 @@ final class PeerProtocol {
     static final AsciiString SNAPSHOT_SIZE = AsciiString.cached("garboard-snapshot-size");
     static final AsciiString SNAPSHOT_FROM_BYTE = AsciiString.cached("garboard-snapshot-from-byte");
 
-    /** What the receiver of a snapshot says last if all is well. */
+    /** The response body with which the receiver of a snapshot reports success. */
     static final String DELIVERED = "delivered";
 
     static final int LENGTH_BYTES = Integer.BYTES;
     static final byte PROBE = 0;
     static final int PROBE_BYTES = 1 + Long.BYTES;
 
-    /** Echoed unasked while data arrives and no probe does, as behind a large entry on a slow link. Earlier releases ignore it. */
+    /**
+     * A nonce that the receiver sends unsolicited while data arrives but probes do not, as when they queue behind a
+     * large entry on a slow link. Older releases ignore it.
+     */
     static final long PROGRESS_NONCE = 0;
 
-    // What etcd answers on its peer port as well.
+    // These paths and this header exist on etcd's peer port too.
 
     static final String MEMBERS = "/members";
     static final String VERSION_PATH = "/version";
@@ -93,7 +99,7 @@ final class PeerProtocol {
 
     private PeerProtocol() {}
 
-    /** Whether the sender, a Garboard or an etcd, takes the receiver for a member of its cluster. */
+    /** Returns whether the sender, which may run Garboard or etcd, treats the receiver as a member of its cluster. */
     static boolean isForMember(RequestHeaders headers) {
         return headers.contains(TO)
                 || headers.contains(CLUSTER_ID)
@@ -107,7 +113,6 @@ final class PeerProtocol {
         return parsed == null ? List.of() : parsed.stream().sorted().toList();
     }
 
-    /** The headers of a request from one member to another. */
     static RequestHeadersBuilder request(long clusterId, long from, long to, String path) {
         return RequestHeaders.builder(HttpMethod.POST, path)
                 .contentType(MediaType.OCTET_STREAM)

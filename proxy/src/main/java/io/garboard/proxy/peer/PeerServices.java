@@ -22,7 +22,7 @@ import java.util.function.Supplier;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
-/** What a running member serves on its peer URLs. */
+/** The HTTP services on the peer URLs of a running member. */
 final class PeerServices {
 
     private static final int MAX_CALL_BYTES = 16 << 20;
@@ -71,7 +71,7 @@ final class PeerServices {
         }
     }
 
-    /** What counts although the sender is no member of this cluster. */
+    /** Reports contacts and join requests from a caller with a trusted certificate, even if it is not a member. */
     private void noteTrusted(RequestHeaders headers) {
         String authority = headers.authority();
         if (authority != null && PeerProtocol.isForMember(headers)) {
@@ -83,7 +83,7 @@ final class PeerServices {
         }
     }
 
-    /** A listener may be without TLS although another has it. */
+    /** Checked per request, because a member can have both plaintext and TLS listeners. */
     private static boolean hasCertificate(ServiceRequestContext ctx) {
         SSLSession session = ctx.sslSession();
         return session != null && ClientAddressCheck.certificate(session) != null;
@@ -93,7 +93,7 @@ final class PeerServices {
         return streams;
     }
 
-    /** A member that is not self-managed answers as an earlier release does. */
+    /** Returns 404 if there is no status, so a member that is not self-managed looks like an older release. */
     static HttpResponse status(@Nullable ManagedStatus status) {
         return status == null ? notFound() : HttpResponse.of(HttpStatus.OK, MediaType.PROTOBUF, status.toByteArray());
     }
@@ -102,7 +102,7 @@ final class PeerServices {
         return HttpAnswers.error(HttpStatus.NOT_FOUND, "404 page not found");
     }
 
-    /** What etcd's peer port answers over plain HTTP: the members, and below the version. */
+    /** Serves the member list as JSON, as etcd's peer port does. */
     private HttpResponse members(HttpRequest request) {
         if (request.method() != HttpMethod.GET) {
             return HttpAnswers.methodNotAllowed(HttpMethod.GET);

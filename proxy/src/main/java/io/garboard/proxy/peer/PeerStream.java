@@ -25,25 +25,25 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One stream to one member: tries each address of each URL, sends what waits, notices when nobody answers, and begins again.
+ * One outbound message stream to one peer. It dials each address of each URL in turn, sends the queued messages, probes
+ * for liveness, and reconnects after a failure.
  *
- * <p>Confined to the network's event loop, but for {@link #offer} and {@link #signal}.
+ * <p>Confined to the network's event loop, except for the section marked as thread-safe.
  */
 final class PeerStream implements StreamRequest.Owner {
 
-    /** What is written at a time. A single larger message goes out as one. */
+    /** The maximum size of one write. A larger message is written alone, without being split. */
     private static final int BATCH_BYTES = 1 << 20;
 
-    /** Told of the stream's ups and downs. */
     interface Owner {
-        /** The stream works. */
+        /** Called when the stream's handshake has succeeded. */
         void up(PeerStream stream, PeerConnection connection, PeerEndpoint endpoint, String process);
 
         /**
-         * The stream does not work any more, or still not.
+         * Called when the stream has broken, or an attempt to connect has failed.
          *
          * @param wasUp false after a failed attempt to connect
-         * @param unsent what waited and was never given to the connection
+         * @param unsent the queued messages that were never written to the connection
          */
         void down(
                 PeerStream stream, boolean wasUp, @Nullable HttpStatus refusal, LinkError reason, List<Message> unsent);
@@ -62,7 +62,7 @@ final class PeerStream implements StreamRequest.Owner {
     private final List<Message> batch = new ArrayList<>();
     /** The addresses of the current URL that are left to try. */
     private final Deque<PeerEndpoint> untried = new ArrayDeque<>();
-    /** Set while the request could take a piece and there is none: then, and only then, a message must wake the loop. */
+    /** True while the stream is writable but has nothing to send. Only then must a new message wake the loop. */
     private final AtomicBoolean idle = new AtomicBoolean();
 
     private @Nullable StreamRequest request;
@@ -76,7 +76,7 @@ final class PeerStream implements StreamRequest.Owner {
     private boolean probeDue;
     private boolean probeOpen;
 
-    /** When the receiver last reported progress without a probe; 0 for never. */
+    /** When the receiver last sent {@link PeerProtocol#PROGRESS_NONCE} to show that data is arriving; 0 for never. */
     private volatile long progressNanos;
 
     PeerStream(StreamKind kind, long memberId, List<String> urls, PeerContext context, Owner owner) {
@@ -92,13 +92,13 @@ final class PeerStream implements StreamRequest.Owner {
         this.metrics = context.metrics().of(memberId);
     }
 
-    // ---- any thread ----
+    // ---- thread-safe methods ----
 
     SendQueue.Offer offer(Message message) {
         return queue.offer(message);
     }
 
-    /** To be called after one or more offers. */
+    /** Wakes the event loop to send the queued messages. Call after one or more calls of {@link #offer}. */
     void signal() {
         if (idle.compareAndSet(true, false)) {
             loop.execute(this::pump);
@@ -113,7 +113,7 @@ final class PeerStream implements StreamRequest.Owner {
                                 context.config().timing().silenceMillis());
     }
 
-    // ---- the event loop ----
+    // ---- methods confined to the event loop ----
 
     void urls(List<String> urls) {
         reconnection.urls(urls);
@@ -142,7 +142,7 @@ final class PeerStream implements StreamRequest.Owner {
         PeerConnection opened = context.clients().connect(address, loop);
         connection = opened;
         PeerConfig config = context.config();
-        // Once for the connection, once for the answer.
+        // Allow the timeout once for connecting, and once for the handshake's response.
         long patienceMillis = 2 * config.timing().connectMillis();
         timer = loop.schedule(
                 () -> attempt.abort("no answer to the handshake within " + patienceMillis + " ms"),
@@ -155,7 +155,8 @@ final class PeerStream implements StreamRequest.Owner {
         RequestHeadersBuilder builder =
                 PeerProtocol.request(config.clusterId(), config.memberId(), memberId, kind.path());
         for (ClusterMember member : context.handler().clusterMembers()) {
-            // Only the member list says so of an address. A flag may name another cluster's by mistake.
+            // Tell the receiver that it has run before only if the URL is from the member list. A URL from a flag might
+            // belong to another cluster by mistake.
             if (member.id() == memberId
                     && member.peerUrls().contains(url)
                     && context.handler().misses(memberId)) {
@@ -229,7 +230,7 @@ final class PeerStream implements StreamRequest.Owner {
         }
     }
 
-    /** Behind long messages an answer takes longer. */
+    /** Returns the probe timeout. It is longer on the bulk stream, where probes queue behind large messages. */
     private long silenceNanos() {
         long millis = context.config().timing().silenceMillis();
         return TimeUnit.MILLISECONDS.toNanos(kind == StreamKind.BULK ? 3 * millis : millis);
@@ -242,7 +243,7 @@ final class PeerStream implements StreamRequest.Owner {
         } else if (probeOpen && nonce == probeSentNanos) {
             probeOpen = false;
             if (kind == StreamKind.CONTROL) {
-                // On the other stream it would tell how long entries take, not how far the member is away.
+                // On the bulk stream, the round trip would measure the transfer of entries, not network latency.
                 metrics.roundTrip(System.nanoTime() - nonce);
             }
         }
@@ -253,7 +254,7 @@ final class PeerStream implements StreamRequest.Owner {
         pump();
     }
 
-    /** Sends what waits, as far as the request takes it. */
+    /** Sends the queued messages while the stream is writable. */
     private void pump() {
         StreamRequest current = request;
         while (current != null && current.isWritable()) {
@@ -265,7 +266,7 @@ final class PeerStream implements StreamRequest.Owner {
                 continue;
             }
             idle.set(true);
-            // A message may have come before the flag was seen.
+            // Check again: a message may have been queued before its sender could see the idle flag.
             if (queue.isEmpty() || !idle.compareAndSet(true, false)) {
                 return;
             }

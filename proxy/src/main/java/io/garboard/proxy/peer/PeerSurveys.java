@@ -26,7 +26,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Asks self-managed members for their status, all at once, over connections made for it. Confined to one thread. */
+/** Queries the status of other members in parallel, over short-lived connections. Confined to one thread. */
 public final class PeerSurveys implements AutoCloseable {
 
     private static final long TIMEOUT_MILLIS = 3_000;
@@ -40,10 +40,10 @@ public final class PeerSurveys implements AutoCloseable {
     }
 
     /**
-     * Blocks until each member has answered or timed out.
+     * Queries self-managed members, and blocks until each has responded, failed or timed out.
      *
-     * @param members the peer URLs of each
-     * @param clusterId of the caller if it runs; 0 otherwise
+     * @param members the peer URLs of each member
+     * @param clusterId the caller's cluster ID if the caller is a running member, otherwise 0
      * @param joinAt the peer URLs at which the caller asks to be added; empty if it does not
      */
     public Survey ask(List<List<String>> members, long clusterId, List<String> joinAt) throws InterruptedException {
@@ -57,7 +57,7 @@ public final class PeerSurveys implements AutoCloseable {
         return ask(members, request.build());
     }
 
-    /** The same for a member that waits on etcd's data. */
+    /** Queries the members' status on behalf of a member that waits to import etcd's data. Blocks. */
     public Survey askAboutImport(List<List<String>> members) throws InterruptedException {
         return ask(members, RequestHeaders.of(HttpMethod.GET, PeerProtocol.IMPORT));
     }
@@ -98,7 +98,7 @@ public final class PeerSurveys implements AutoCloseable {
                 }));
     }
 
-    /** Tries the choices in turn; there is at least one. */
+    /** Tries the choices in order until one succeeds. The list must not be empty. */
     private static <T> CompletableFuture<ManagedStatus> firstOf(
             List<T> choices, Function<T, CompletableFuture<ManagedStatus>> attempt) {
         CompletableFuture<ManagedStatus> result = attempt.apply(choices.get(0));
@@ -123,7 +123,10 @@ public final class PeerSurveys implements AutoCloseable {
         }
     }
 
-    /** etcd's peer port answers HTTP/2 in HTTP/1, takes it for gRPC, or closes the connection. Empty for any other failure. */
+    /**
+     * Returns an error text if the failure suggests that the peer runs etcd, otherwise an empty string. etcd's peer
+     * port responds to HTTP/2 in HTTP/1, treats it as gRPC, or closes the connection.
+     */
     private static String asEtcd(Throwable cause, RequestHeaders request) {
         if (cause instanceof Http2Exception || cause.getCause() instanceof RemoteMembers.EtcdPeerException) {
             return "it still runs etcd";

@@ -5,8 +5,8 @@ import java.util.List;
 /**
  * The peer URLs in a member's flags, which may differ from those in the member list.
  *
- * @param advertised its own; empty if they are not configured
- * @param initialCluster those of all members
+ * @param advertised this member's advertised peer URLs; empty if they are not configured
+ * @param initialCluster the peer URLs of all initial members
  */
 public record PeerUrlFlags(List<String> advertised, List<String> initialCluster) {
 

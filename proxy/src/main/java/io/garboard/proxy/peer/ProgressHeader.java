@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/** A {@link PeerProgress} in the response to {@code GET /members}, whose body must stay as etcd's. */
+/** Carries a {@link PeerProgress} in the response headers of {@code GET /members}, whose body must match etcd's. */
 final class ProgressHeader {
 
     /** Member id, applied index, term, last index and last term: hexadecimal, separated by commas. */
@@ -31,7 +31,7 @@ final class ProgressHeader {
         headers.add(PeerProtocol.ORIGIN, progress.origin().toString());
     }
 
-    /** Null if it is absent or malformed. */
+    /** Returns null if the progress header is absent or malformed. */
     static @Nullable PeerProgress read(HttpHeaders headers) {
         String text = headers.get(NAME, "");
         if (!text.matches("[0-9a-f]{1,16}(,[0-9a-f]{1,16}){4}")) {

@@ -4,8 +4,8 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * Which URL to try next, and after how long: the others at once, then, once all have failed, after a pause that doubles
- * from round to round and is spread at random. Confined to the network's event loop.
+ * Decides which of a peer's URLs to dial next, and when. After a failed attempt the next URL is tried immediately. Once
+ * all have failed, an exponential backoff with jitter applies. Confined to the network's event loop.
  */
 final class Reconnection {
 
@@ -23,7 +23,7 @@ final class Reconnection {
         this.pauseMillis = timing.backoffMinMillis();
     }
 
-    /** From the next attempt on. */
+    /** Sets the URLs for future attempts, and resets the backoff if they have changed. */
     void urls(List<String> changed) {
         if (!changed.equals(urls)) {
             urls = changed;
@@ -43,10 +43,10 @@ final class Reconnection {
     }
 
     /**
-     * Moves on.
+     * Records a failure, and selects the URL for the next attempt.
      *
-     * @param wasUp the connection had worked: the same URL is tried first
-     * @return when to try again, in milliseconds from now
+     * @param wasUp whether the connection had been established; if so, the same URL is retried first
+     * @return the delay before the next attempt, in milliseconds
      */
     long failed(boolean wasUp) {
         if (wasUp) {
@@ -63,7 +63,7 @@ final class Reconnection {
         return pause;
     }
 
-    /** Between half of it and all of it. */
+    /** Returns a random delay between {@code millis / 2} and {@code millis}. */
     private long spread(long millis) {
         return millis - jitter.nextLong(millis / 2 + 1);
     }

@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** Asks members on their peer ports, over connections that are made for it and closed afterwards. Thread-safe. */
+/** Fetches the member list from other members' peer ports, over short-lived connections. Thread-safe. */
 public final class RemoteMembers implements PeerDirectory {
 
     private static final String CANNOT_MIX =
@@ -25,7 +25,7 @@ public final class RemoteMembers implements PeerDirectory {
 
     private final @Nullable PeerTlsConfig tls;
 
-    /** @param tls for URLs whose scheme asks for it; null for the system's trust and no certificate of one's own */
+    /** @param tls the settings for TLS URLs; null to trust the system's CAs and present no certificate */
     public RemoteMembers(@Nullable PeerTlsConfig tls) {
         this.tls = tls;
     }
@@ -50,7 +50,7 @@ public final class RemoteMembers implements PeerDirectory {
             clients.close();
         }
         String reasons = String.join("; ", failures);
-        // Over TLS, etcd's peer port closes an HTTP/2 connection without an answer.
+        // Over TLS, etcd's peer port closes an HTTP/2 connection without a response.
         throw new IOException("no member answered (" + reasons + ")"
                 + (reasons.contains("connection was closed")
                         ? ". Check the peer certificates, and whether they run etcd: " + CANNOT_MIX
@@ -71,7 +71,7 @@ public final class RemoteMembers implements PeerDirectory {
         }
     }
 
-    /** The peer is an etcd. */
+    /** Thrown if the peer runs etcd instead of Garboard. */
     public static final class EtcdPeerException extends IncompatiblePeerException {
         EtcdPeerException() {
             super("the other members run etcd, and " + CANNOT_MIX);
@@ -82,7 +82,7 @@ public final class RemoteMembers implements PeerDirectory {
         AggregatedHttpResponse response = connection
                 .call(HttpRequest.of(HttpMethod.GET, PeerProtocol.MEMBERS), timeoutMillis)
                 .join();
-        // etcd's peer port takes all HTTP/2 for gRPC.
+        // etcd's peer port treats every HTTP/2 request as gRPC, and so rejects this one's content type.
         if (response.status().equals(HttpStatus.UNSUPPORTED_MEDIA_TYPE)) {
             throw new EtcdPeerException();
         }

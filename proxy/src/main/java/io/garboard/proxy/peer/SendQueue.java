@@ -7,15 +7,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What waits for one stream, bounded in messages and bytes. When it is full or the stream is down, what comes is
- * dropped: Raft says it again. Thread-safe.
+ * The outbound messages of one stream, bounded in count and bytes. New messages are dropped while the queue is full or
+ * the stream is down, since Raft retransmits. Thread-safe.
  */
 final class SendQueue {
 
-    /** What became of a message. */
     enum Offer {
         QUEUED,
-        /** Dropped, the first of a burst. */
+        /** The message is the first that the open queue has dropped since it last accepted one. */
         DROPPED_FIRST,
         DROPPED
     }
@@ -50,9 +49,9 @@ final class SendQueue {
     }
 
     /**
-     * Takes the oldest messages, at least one if there is any, into {@code batch}.
+     * Moves the oldest messages into {@code batch}, up to {@code batchBytes}. The first message may exceed that limit.
      *
-     * @return their bytes, without frames
+     * @return the size of the moved messages in bytes, without their length prefixes
      */
     synchronized int take(List<Message> batch, int batchBytes) {
         int taken = 0;
@@ -79,13 +78,13 @@ final class SendQueue {
         return waitingBytes;
     }
 
-    /** Takes messages from now on. */
+    /** Starts accepting messages. */
     synchronized void open() {
         open = true;
         dropping = false;
     }
 
-    /** Takes no more, and gives back what was never sent. */
+    /** Stops accepting messages, and returns those that were never sent. */
     synchronized List<Message> close() {
         open = false;
         List<Message> unsent = new ArrayList<>(waiting);

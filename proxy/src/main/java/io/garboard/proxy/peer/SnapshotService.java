@@ -14,7 +14,7 @@ import io.netty.channel.EventLoop;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Takes snapshots that other members offer. Thread-safe. */
+/** Receives snapshots from other members. Thread-safe. */
 final class SnapshotService implements HttpService {
 
     private final PeerContext context;
@@ -41,7 +41,7 @@ final class SnapshotService implements HttpService {
         return HttpResponse.of(response);
     }
 
-    /** On a thread that may block: the receiver may look for what is there of an earlier attempt. */
+    /** Runs on the blocking executor, because the receiver may check the disk for a partial transfer to resume. */
     private void offer(
             HttpRequest http, SnapshotHeader header, EventLoop loop, CompletableFuture<HttpResponse> response) {
         try {

@@ -2,13 +2,11 @@ package io.garboard.proxy.peer;
 
 import io.garboard.core.raft.Message;
 
-/**
- * The streams between two members, each a connection of its own: what is short and urgent never waits behind what is long.
- */
+/** The streams to a peer. Each has its own connection, so that heartbeats never queue behind large entries. */
 enum StreamKind {
-    /** Votes, heartbeats, answers, read indexes. */
+    /** Carries votes, heartbeats, responses and read index requests. */
     CONTROL("control"),
-    /** Messages that carry entries. */
+    /** Carries messages with entries, and commit notices. */
     BULK("bulk");
 
     private final String path;
@@ -17,14 +15,12 @@ enum StreamKind {
         this.path = PeerProtocol.MESSAGES + name;
     }
 
-    /** Where the stream is posted to. */
     String path() {
         return path;
     }
 
-    /** Which stream a message goes by. */
     static StreamKind of(Message message) {
-        // What is committed is told behind the entries that it is about.
+        // A commit notice uses the bulk stream, so that it cannot overtake the entries that it commits.
         return message instanceof Message.AppendRequest
                         || message instanceof Message.ProposeRequest
                         || message instanceof Message.CommitNotice

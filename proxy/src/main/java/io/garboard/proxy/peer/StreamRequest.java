@@ -14,27 +14,27 @@ import org.reactivestreams.Subscriber;
 import org.reactivestreams.Subscription;
 
 /**
- * The request that carries a stream's messages, from the handshake to its end. The library asks for the next piece when the
- * last one has been written out, so a slow receiver is felt here and what gathers meanwhile goes out as one piece. Confined
- * to the network's event loop.
+ * The long-lived HTTP request that carries a stream's messages. The connection requests the next chunk only once the
+ * previous one is written, so a slow receiver exerts backpressure, and the messages queued meanwhile are batched.
+ * Confined to the network's event loop.
  */
 final class StreamRequest implements Publisher<HttpObject>, Subscription {
 
     private static final int MAX_REASON_BYTES = 1024;
 
-    /** Told what happens; {@link #ended} once and last. */
+    /** Callbacks for the request's events. {@link #ended} is called once, and last. */
     interface Owner {
         void accepted(StreamRequest request, ResponseHeaders headers);
 
-        /** The request can take a piece. */
+        /** Called when the request can accept another chunk. */
         void writable();
 
         void echoed(long nonce);
 
         /**
-         * The request is over.
+         * Called when the request has ended.
          *
-         * @param refusal the status if the other side refused it, or null
+         * @param refusal the HTTP status if the peer refused the request, otherwise null
          */
         void ended(StreamRequest request, @Nullable HttpStatus refusal, LinkError reason);
     }
@@ -57,7 +57,7 @@ final class StreamRequest implements Publisher<HttpObject>, Subscription {
         return accepted && !ended && demand > 0 && body != null;
     }
 
-    /** Gives one piece to the connection; only while {@link #isWritable}. */
+    /** Passes one chunk to the connection. Call only while {@link #isWritable} is true. */
     void write(ByteBuf piece) {
         Subscriber<? super HttpObject> subscriber = body;
         if (subscriber == null || demand <= 0) {
@@ -68,7 +68,6 @@ final class StreamRequest implements Publisher<HttpObject>, Subscription {
         subscriber.onNext(HttpData.wrap(piece));
     }
 
-    /** Ends the request from this side. */
     void abort(String why) {
         abort(ConnectionFailures.ended(why));
     }
@@ -116,7 +115,6 @@ final class StreamRequest implements Publisher<HttpObject>, Subscription {
 
     // ---- the response ----
 
-    /** Takes the response. */
     Subscriber<HttpObject> response() {
         return new Response();
     }

@@ -10,12 +10,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/**
- * Takes the streams of the other members. A new one of the same member and kind takes the place of the old. Thread-safe.
- */
+/** Accepts message streams from peers. A new stream replaces the old one of the same peer and kind. Thread-safe. */
 final class StreamService {
 
-    /** A dead host closes nothing; its streams are given up after this many of its silences. */
+    /** The idle timeout, in multiples of {@code silenceMillis}. A dead host never closes its streams. */
     private static final int SILENCES = 6;
 
     private record Key(long from, StreamKind kind) {}
@@ -31,7 +29,6 @@ final class StreamService {
         this.handshake = handshake;
     }
 
-    /** Serves one kind of stream. */
     HttpService of(StreamKind kind) {
         return (request, http) -> serve(kind, request, http);
     }
@@ -63,7 +60,7 @@ final class StreamService {
         return stream.serve(http, SILENCES * context.config().timing().silenceMillis());
     }
 
-    /** Lets members that were removed meanwhile come again, and learn why they may not. */
+    /** Closes the streams of removed members, so that they reconnect and learn of their removal in the handshake. */
     void checkMembers() {
         for (InboundStream stream : open.values()) {
             if (context.handler().isRemoved(stream.from())) {

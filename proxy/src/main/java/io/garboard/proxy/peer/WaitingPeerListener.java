@@ -12,14 +12,14 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Holds the peer URLs of a member that waits to start, and answers only its status. */
+/** Listens on the peer URLs of a member that is waiting to start, and serves only its status. */
 public final class WaitingPeerListener implements AutoCloseable {
 
     private final EventLoops loop = new EventLoops(1, "garboard-peers");
     private final PeerListeners listeners;
     private final @Nullable PeerTls tls;
 
-    /** @param contacted takes the peer URLs of each running member that calls, if it tells them */
+    /** @param contacted receives the peer URLs of each running member that calls; empty if the caller sends none */
     public WaitingPeerListener(PeerConfig config, Supplier<ManagedStatus> status, Consumer<List<String>> contacted)
             throws IOException {
         tls = config.tls() == null ? null : new PeerTls(config.tls());
@@ -44,7 +44,7 @@ public final class WaitingPeerListener implements AutoCloseable {
         }
     }
 
-    /** A renewed certificate may be what the member waits for. */
+    /** Reloads changed TLS files, since the member may be waiting for a renewed certificate. */
     public void reloadTls() {
         if (tls != null) {
             tls.reloadIfChanged();

@@ -8,9 +8,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which process is one other member, and where. A member that has moved is followed to the address that it announces. A copy of its
- * disk has the same id, so the process that this member is connected to keeps its place, and the one at the listed address always gets
- * it back. Thread-safe.
+ * Tracks which process represents one peer, and at which address. A process that runs on a copy of the peer's disk has
+ * the same member ID, so three rules apply. A peer that has moved is followed to the address that it announces. While
+ * one process is connected, others are refused. But the process at the address in the member list always displaces one
+ * at an announced address. Thread-safe.
  */
 final class Whereabouts {
 
@@ -18,29 +19,32 @@ final class Whereabouts {
 
     enum Verdict {
         ADMIT,
-        /** The connection goes to a copy, and must be closed. */
+        /** The caller is the original member. The current connection leads to a clone of it, and must be closed. */
         ADMIT_ORIGINAL,
         REFUSE
     }
 
     private final long provenNanos;
 
-    /** Addresses that called while the original ran. They are not followed when that restarts. */
+    /** URLs announced by clones of the peer while the original ran. They are not dialed, even while it restarts. */
     private final Set<List<String>> clones = new HashSet<>();
 
-    /** When each address was first refused during this connection. */
+    /** When each set of announced URLs was first refused during the current connection. */
     private final Map<List<String>, Long> refusedNanos = new HashMap<>();
 
     private List<String> movedTo = List.of();
     private @Nullable String connected;
     private boolean followed;
 
-    /** @param provenNanos longer than a connection to a dead process lasts */
+    /**
+     * @param provenNanos how long a caller must keep being refused before it counts as running on a copied disk; must
+     *     exceed the time that a connection to a dead process survives
+     */
     Whereabouts(long provenNanos) {
         this.provenNanos = provenNanos;
     }
 
-    /** @param process empty for an earlier release */
+    /** @param process the peer's random per-start ID; empty if the peer runs an older release */
     synchronized void connected(String process, boolean atListedUrl) {
         connected = process;
         followed = !atListedUrl;
@@ -51,7 +55,7 @@ final class Whereabouts {
         refusedNanos.clear();
     }
 
-    /** @param announced empty unless the caller has moved */
+    /** @param announced the caller's new peer URLs; empty unless the caller has moved */
     synchronized Verdict called(String process, List<String> announced, long nowNanos) {
         if (process.equals(connected)) {
             movedTo = followed ? announced : List.of();
@@ -81,12 +85,12 @@ final class Whereabouts {
         }
     }
 
-    /** The caller's stream has ended, so its address is no longer tried. */
+    /** Called when the peer's inbound control stream has ended. Its announced URLs are no longer dialed. */
     synchronized void hungUp() {
         movedTo = List.of();
     }
 
-    /** The operator has updated the member, which overrules what was seen. */
+    /** Called when the peer's URLs in the member list have changed. Forgets the addresses of known clones. */
     synchronized void listedElsewhere() {
         clones.clear();
         followed = false;

@@ -7,8 +7,8 @@ import java.util.List;
 /**
  * The names that a trusted certificate must also have. An empty list allows any.
  *
- * @param commonNames of which its subject must have one
- * @param hostnames of which it must be valid for one
+ * @param commonNames the subject's common name must be one of these
+ * @param hostnames the certificate must be valid for one of these
  */
 public record AllowedNames(List<String> commonNames, List<String> hostnames) {
     public static final AllowedNames ANY = new AllowedNames(List.of(), List.of());

@@ -47,7 +47,7 @@ final class CaNameConstraints {
         }
     }
 
-    /** Whether the chain has constraints, all of the kinds that Go applies to SANs. Fails if a SAN violates one. */
+    /** Returns whether the chain has name constraints, and only kinds that Go applies to SANs. Throws if violated. */
     static boolean limitOnlyAlternativeNames(List<X509Certificate> chain) throws CertificateException {
         boolean found = false;
         for (X509Certificate ca : chain.subList(1, chain.size())) {

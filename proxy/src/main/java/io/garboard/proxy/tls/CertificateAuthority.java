@@ -24,11 +24,11 @@ import org.bouncycastle.asn1.x509.KeyUsage;
 import org.bouncycastle.asn1.x509.SubjectKeyIdentifier;
 import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
 
-/** Issues P-256 certificates, which last ten years. A CA lasts thirty. */
+/** Issues P-256 or RSA certificates that are valid for ten years. The CA's own is valid for thirty. */
 public final class CertificateAuthority {
 
     private static final Duration VALIDITY = Duration.ofDays(3650);
-    /** For clocks that are behind. */
+    /** How far {@code notBefore} is set in the past, to tolerate clock skew. */
     private static final Duration BACKDATED = Duration.ofHours(1);
 
     /** A certificate and its PKCS #8 key, in PEM. */
@@ -41,7 +41,7 @@ public final class CertificateAuthority {
 
     private final Issued own;
 
-    /** @param own from {@link #create} */
+    /** @param own the CA's certificate and key, as returned by {@link #create} */
     public CertificateAuthority(Issued own) {
         this.own = own;
     }
@@ -64,8 +64,8 @@ public final class CertificateAuthority {
     }
 
     /**
-     * This CA, with a certificate that outlasts by ten years what it issues now. The name and the key stay, so either of its
-     * certificates verifies all that it has issued.
+     * Returns this CA, renewed if it would not outlast a certificate issued now by ten years. The name and the key stay
+     * the same, so both the old and the new CA certificate verify everything that the CA has issued.
      */
     public CertificateAuthority extended(Instant now) throws IOException {
         try {
@@ -89,15 +89,15 @@ public final class CertificateAuthority {
     }
 
     /**
-     * Issues a client certificate, which is also a server's if it has hosts.
+     * Issues a client certificate with a P-256 key. It is also a server certificate if {@code hosts} is not empty.
      *
-     * @param subject such as {@code O=system:masters,CN=admin}
+     * @param subject a distinguished name, such as {@code O=system:masters,CN=admin}
      */
     public Issued issue(String subject, List<String> hosts, Instant now) throws IOException {
         return issue(subject, hosts, now, false);
     }
 
-    /** The same for an RSA key, which is kubeadm's default. */
+    /** Issues a certificate as {@link #issue} does, but with an RSA key, which is kubeadm's default. */
     public Issued issueRsa(String subject, List<String> hosts, Instant now) throws IOException {
         return issue(subject, hosts, now, true);
     }
@@ -127,7 +127,7 @@ public final class CertificateAuthority {
         }
     }
 
-    /** An RSA key in PEM: kube-apiserver reads no public key from an EC key in PKCS #8. */
+    /** Returns a new private key in PEM. It is RSA, as kube-apiserver reads no public key from a PKCS #8 EC key. */
     public static String newSigningKey() throws IOException {
         try {
             return SelfSigned.pem("PRIVATE KEY", newRsaKeyPair().getPrivate().getEncoded());

@@ -42,7 +42,7 @@ final class CertificateBuilder {
         fields.setEndDate(new Time(Date.from(notAfter)));
     }
 
-    /** As RFC 5280 derives it, in section 4.2.1.2. */
+    /** Derives the key identifier as in RFC 5280, section 4.2.1.2. */
     static byte[] keyIdentifier(SubjectPublicKeyInfo key) throws GeneralSecurityException {
         return MessageDigest.getInstance("SHA-1").digest(key.getPublicKeyData().getBytes());
     }

@@ -17,11 +17,11 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Verifies chains by Go's rules, on the JDK's path builder. The JDK's trust manager differs both ways: it demands key usage
- * bits of a leaf, and ignores the expiry and constraints of a trusted CA.
+ * Verifies certificate chains by Go's rules, using the JDK's path builder. The JDK's trust manager is both stricter and
+ * laxer: it requires key usage bits in a leaf, and ignores the expiry and constraints of a trusted CA.
  */
 final class CertificateChains {
-    /** Bounds the path search on input from strangers. */
+    /** The maximum chain length, which bounds the cost of path building on untrusted input. */
     private static final int MAX_CERTIFICATES = 8;
 
     private static final String ANY_USAGE = "2.5.29.37.0";
@@ -70,7 +70,7 @@ final class CertificateChains {
             return;
         }
         CertificateException failure = null;
-        // One by one: a renewed CA may stand beside its expired self.
+        // Try each CA separately: the file may hold both the expired and the renewed certificate of a CA.
         for (X509Certificate ca : trusted) {
             if (chain.stream().anyMatch(certificate -> mayHaveIssued(ca, certificate))) {
                 try {
@@ -108,14 +108,14 @@ final class CertificateChains {
                     .getCertPath()
                     .getCertificates();
         } catch (GeneralSecurityException e) {
-            // The JDK holds a common name against DNS constraints, and Go does not. A server's can stand for its host
-            // name here.
+            // Unlike Go, the JDK applies DNS name constraints to the common name, so retry by Go's rules. Servers get
+            // no retry, because a server's common name may be accepted as its host name.
             if (usage == Usage.CLIENT
                     && CaNameConstraints.limitOnlyAlternativeNames(chain)
                     && UnnamedChains.reaches(ca, chain, usage, now)) {
                 return;
             }
-            // The builder gives no reason; an expired intermediate is the usual one.
+            // The path builder gives no reason, so look for the usual one: an expired intermediate.
             for (X509Certificate certificate : chain) {
                 check(certificate, usage, now);
             }
@@ -129,7 +129,7 @@ final class CertificateChains {
         }
     }
 
-    /** How many intermediates may follow a CA. */
+    /** Returns how many intermediates the CA allows below it. Throws if the certificate is not a CA's. */
     static int maxPathLength(X509Certificate ca) throws CertificateException {
         int length = ca.getVersion() < 3 ? MAX_CERTIFICATES : ca.getBasicConstraints();
         boolean[] keyUsage = ca.getKeyUsage();

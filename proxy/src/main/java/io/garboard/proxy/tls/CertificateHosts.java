@@ -10,7 +10,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 
-/** Whom a certificate is issued to, by its subject alternative names, as in Go. */
+/** Matches host names and IP addresses against a certificate's subject alternative names, as Go does. */
 final class CertificateHosts {
 
     private static final int DNS_NAME = 2;
@@ -26,7 +26,7 @@ final class CertificateHosts {
                         .anyMatch(name -> Arrays.equals(address, NetUtil.createByteArrayFromIpAddressString(name)));
     }
 
-    /** Unlike Go, falls back to the common name of a server without DNS names: released versions accept those. */
+    /** Unlike Go, falls back to the common name if the server has no DNS SANs, because older releases accept that. */
     static void checkServer(X509Certificate certificate, String host) throws CertificateException {
         if (covers(certificate, host)) {
             return;

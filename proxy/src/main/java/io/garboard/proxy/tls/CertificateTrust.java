@@ -20,11 +20,11 @@ import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Judges the other side's certificates at every handshake, resumed ones included, by the CAs and CRLs of that moment. Without
- * a CA file, servers are verified by the system's CAs and no client is trusted. Thread-safe.
+ * Verifies the other side's certificates against the current CAs and CRLs at every handshake, including resumed ones.
+ * Without a CA file, servers are verified by the system's CAs and no client is trusted. Thread-safe.
  */
 final class CertificateTrust extends X509ExtendedTrustManager implements ResumableX509ExtendedTrustManager {
-    /** A longer list would overflow the handshake message. */
+    /** Announcing more CAs to clients could overflow the handshake message. */
     private static final int MAX_ANNOUNCED_CAS = 64;
 
     private final Supplier<List<X509Certificate>> trusted;
@@ -33,7 +33,7 @@ final class CertificateTrust extends X509ExtendedTrustManager implements Resumab
     private final InstantSource clock;
     private final @Nullable String serverName;
 
-    /** @param serverName null for the host that each connection was made to */
+    /** @param serverName the name that a server's certificate must match; null to use each connection's host */
     CertificateTrust(
             Supplier<List<X509Certificate>> trusted,
             Supplier<Set<BigInteger>> revoked,
@@ -86,7 +86,7 @@ final class CertificateTrust extends X509ExtendedTrustManager implements Resumab
                 CertificateChains.verify(List.of(chain), authorities, Usage.CLIENT, then);
                 return true;
             } catch (CertificateException e) {
-                // The caller reports the error of now.
+                // Not valid at that time either. The caller reports the original error.
             }
         }
         return false;
@@ -129,7 +129,7 @@ final class CertificateTrust extends X509ExtendedTrustManager implements Resumab
     public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
             throws CertificateException {
         resumeServerTrusted(chain, engine);
-        // A TLS 1.2 session would be resumed without asking here. For TLS 1.3 see TlsEngine.
+        // Prevent TLS 1.2 session resumption, which would skip this check. For TLS 1.3, see TlsEngine.
         engine.getHandshakeSession().invalidate();
     }
 
@@ -137,13 +137,13 @@ final class CertificateTrust extends X509ExtendedTrustManager implements Resumab
     public void resumeServerTrusted(X509Certificate[] chain, SSLEngine engine) throws CertificateException {
         check(chain, Usage.SERVER);
         String host = serverName != null ? serverName : engine.getPeerHost();
-        // A peer on a unix socket has no host.
+        // A peer on a Unix socket has no host name to verify.
         if (host != null) {
             CertificateHosts.checkServer(chain[0], host);
         }
     }
 
-    /** Sent to clients, which choose their certificate by it. */
+    /** Returns the CAs to announce to clients, which use the list to choose their certificate. */
     @Override
     public X509Certificate[] getAcceptedIssuers() {
         List<X509Certificate> authorities = trusted.get();

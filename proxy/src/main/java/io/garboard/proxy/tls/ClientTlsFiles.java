@@ -8,7 +8,7 @@ import java.time.InstantSource;
 import java.util.concurrent.ScheduledExecutorService;
 import org.jspecify.annotations.Nullable;
 
-/** A client's TLS from files, which are first read when an endpoint needs them. Thread-safe. */
+/** Creates client TLS contexts from files, which are first read when an endpoint needs them. Thread-safe. */
 public final class ClientTlsFiles implements ClientTls {
     private final TlsConfig config;
     private final boolean verify;
@@ -33,7 +33,7 @@ public final class ClientTlsFiles implements ClientTls {
         } else if (!monitored) {
             loaded.reloadIfChanged();
         }
-        // The timer may load another certificate meanwhile.
+        // Retry if the timer reloads the certificate meanwhile, so that commonName matches the context.
         SslContext context;
         do {
             commonName = loaded.commonName();
@@ -47,7 +47,7 @@ public final class ClientTlsFiles implements ClientTls {
         return commonName;
     }
 
-    /** For a long-running client: reloads on the timer and exports metrics, if the files are in use. */
+    /** Reloads the files periodically and exports their metrics. Does nothing unless the files are already loaded. */
     public synchronized void monitor(ScheduledExecutorService timer, MeterRegistry registry, String use) {
         if (loaded != null) {
             monitored = true;

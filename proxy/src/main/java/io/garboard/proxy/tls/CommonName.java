@@ -11,12 +11,12 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
-/** Whom a certificate names. If its subject has several common names it is the last, as in Go, and so in etcd. */
+/** Extracts a certificate's common name. If the subject has several, the last one counts, as in Go and etcd. */
 public final class CommonName {
 
     private CommonName() {}
 
-    /** The common name of the certificate that the peer was verified by; null if there is none. */
+    /** Returns the common name in the peer's verified certificate, or null if there is none. */
     public static @Nullable String of(SSLSession session) {
         try {
             Certificate[] chain = session.getPeerCertificates();
@@ -37,7 +37,7 @@ public final class CommonName {
     static @Nullable String of(X509Certificate certificate) throws CertificateException {
         try {
             String name = null;
-            // In the order of the certificate: that of the text is the reverse.
+            // getRdns() returns the certificate's order, which is the reverse of the string form's.
             for (Rdn part : new LdapName(certificate.getSubjectX500Principal().getName()).getRdns()) {
                 Attribute names = part.toAttributes().get("CN");
                 if (names != null && names.get(names.size() - 1) instanceof String last) {

@@ -2,7 +2,7 @@ package io.garboard.proxy.tls;
 
 import java.security.cert.CertificateException;
 
-/** A client's chain leads to a trusted CA, but is not valid now. A stranger cannot cause this. */
+/** Thrown if a client's chain leads to a trusted CA but is not valid now. An untrusted client cannot cause it. */
 public final class ExpiredClientException extends CertificateException {
 
     private static final long serialVersionUID = 1;

@@ -6,8 +6,8 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * The cipher suites of {@code --cipher-suites}: Go's names, which are IANA's but for two. As in Go, those of TLS 1.3 may be
- * listed but are always enabled.
+ * The cipher suites of {@code --cipher-suites}, under Go's names: the IANA names and two aliases. As in Go, the TLS 1.3
+ * suites may be listed but are always enabled.
  */
 public final class GoCipherSuites {
 
@@ -16,7 +16,7 @@ public final class GoCipherSuites {
     private static final List<String> TLS_1_3 =
             List.of("TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256");
 
-    /** Accepted in a list, and never negotiated. */
+    /** Insecure suites, which {@code --cipher-suites} accepts but which are never negotiated. */
     private static final List<String> BROKEN = List.of(
             "TLS_RSA_WITH_RC4_128_SHA",
             "TLS_RSA_WITH_3DES_EDE_CBC_SHA",
@@ -63,9 +63,9 @@ public final class GoCipherSuites {
     }
 
     /**
-     * The JDK's name of a suite.
+     * Returns the JDK's name of a cipher suite.
      *
-     * @throws IllegalArgumentException if the suite is unknown or cannot be chosen; the message lists those that can
+     * @throws IllegalArgumentException if the suite is unknown; the message lists the known ones
      */
     public static String toJdkName(String goName) {
         String name = JDK_NAMES.get(goName);

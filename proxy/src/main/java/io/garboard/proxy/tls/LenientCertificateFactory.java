@@ -17,7 +17,7 @@ import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
 
-/** The JDK's X.509 factory, which also reads an {@link UnnamedCertificate} from a byte array. */
+/** Wraps the JDK's X.509 factory, and also parses certificates with an empty subject or issuer. */
 public final class LenientCertificateFactory extends CertificateFactorySpi {
 
     private static final String PROVIDER = "GarboardX509";
@@ -33,7 +33,7 @@ public final class LenientCertificateFactory extends CertificateFactorySpi {
         }
     }
 
-    /** A handshake parses the other side's certificates with the first provider's factory. Idempotent. */
+    /** Registers this factory as the first provider, which TLS handshakes use to parse certificates. Idempotent. */
     static synchronized void install() {
         if (Security.getProvider(PROVIDER) == null) {
             Provider provider = new Provider(PROVIDER, "1", "X.509 certificates without a subject or an issuer") {

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 public final class NativeCrypto {
     private static final String NAME = "GarboardNative";
 
-    /** Not PKCS #1 v1.5, which signs most certificates: verifying is cheap, and the JDK accepts more encodings. */
+    /** Omits PKCS #1 v1.5, which signs most certificates: it is cheap to verify, and the JDK accepts more encodings. */
     private static final Set<String> SERVICES = Set.of(
             "CIPHER.AES/GCM/NOPADDING",
             "SIGNATURE.RSASSA-PSS",
@@ -28,9 +28,9 @@ public final class NativeCrypto {
     private NativeCrypto() {}
 
     /**
-     * Installs the provider, unless it is turned off or this Java prefers another one, as in FIPS mode. Idempotent.
+     * Installs the provider, unless it is disabled or the JVM prefers another one, as in FIPS mode. Idempotent.
      *
-     * @return why the library is unusable; null if it is installed or not wanted
+     * @return why the native library is unusable; null if the provider is installed or was skipped
      */
     public static synchronized @Nullable String install() {
         if ("false".equalsIgnoreCase(System.getProperty("garboard.nativeCrypto"))
@@ -49,11 +49,11 @@ public final class NativeCrypto {
     }
 
     /**
-     * The provider of RSASSA-PSS for callers that set the parameters before the key. That order fixes the provider, so the JDK
-     * could not take over a key that AWS-LC rejects.
+     * Returns the JDK's RSASSA-PSS provider, for callers that set the parameters before the key. That order pins the
+     * provider, so there would be no fallback to the JDK for a key that AWS-LC rejects.
      */
     public static Provider jdkPss() {
-        // The selection lists no services, so this filter skips it.
+        // The provider that wraps AWS-LC lists no services, so this filter skips it.
         return Security.getProviders("Signature.RSASSA-PSS")[0];
     }
 

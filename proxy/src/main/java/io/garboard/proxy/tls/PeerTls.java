@@ -9,7 +9,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Both sides of TLS between members, with files that are read again while running. Thread-safe. */
+/** The server and client sides of TLS between members. The files are reloaded at runtime. Thread-safe. */
 public final class PeerTls {
 
     private final PeerTlsConfig config;
@@ -17,13 +17,13 @@ public final class PeerTls {
     private final ReloadingTls client;
 
     /**
-     * Reads the files.
+     * Loads the TLS files.
      *
      * @throws IOException if a file cannot be read or used; the message names it
      */
     public PeerTls(PeerTlsConfig config) throws IOException {
         this.config = config;
-        // Etcd judges both ways by the same rule.
+        // As in etcd, the allowed names apply to both incoming and outgoing connections.
         AllowedNames allowed = new AllowedNames(config.allowedCommonNames(), config.allowedHostnames());
         this.server = new ReloadingTls(config.server(), allowed, true, InstantSource.system());
         this.client = new ReloadingTls(config.client(), allowed, false, InstantSource.system());
@@ -36,16 +36,16 @@ public final class PeerTls {
         }
     }
 
-    /** Applies this to all TLS ports of a server. */
+    /** Configures all TLS ports of the server. */
     public void configure(ServerBuilder builder) {
         server.configure(builder);
     }
 
     /**
-     * For one outgoing connection.
+     * Returns a TLS context for one outgoing connection.
      *
-     * @param tls null for the system's CAs and no certificate
-     * @param host what the server's certificate must name; null for a unix socket
+     * @param tls null to trust the system's CAs and present no certificate
+     * @param host the name that the server's certificate must match; null for a Unix socket
      */
     public static SslContext clientContext(@Nullable PeerTls tls, @Nullable String host) throws IOException {
         if (tls != null) {
@@ -55,7 +55,7 @@ public final class PeerTls {
         return new ReloadingTls(none, AllowedNames.ANY, false, InstantSource.system()).clientContext(host, true);
     }
 
-    /** Looks at the files every few seconds until the result is cancelled. */
+    /** Reloads changed TLS files every few seconds, until the returned future is cancelled. */
     public ScheduledFuture<?> checkPeriodically(ScheduledExecutorService executor) {
         return executor.scheduleWithFixedDelay(
                 this::reloadIfChanged,
@@ -64,7 +64,6 @@ public final class PeerTls {
                 java.util.concurrent.TimeUnit.MILLISECONDS);
     }
 
-    /** Looks at the files now. */
     public void reloadIfChanged() {
         server.reloadIfChanged();
         client.reloadIfChanged();

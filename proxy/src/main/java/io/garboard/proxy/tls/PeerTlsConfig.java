@@ -6,16 +6,15 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * TLS between members, in the terms of etcd's {@code --peer-*} flags. All files are PEM and are read again while running.
+ * The TLS settings between members, as in etcd's {@code --peer-*} flags. All files are PEM, and reloaded at runtime.
  *
- * @param server certificate of the listeners (none if they are without TLS), who may sign the others' certificates, whether
- *     they must show one
- * @param clientCertFile shown to other members when calling them; null, together with {@code clientKeyFile}, for the same
- *     as on the listeners
- * @param allowedCommonNames of which the other side's certificate must have one; empty for any
- * @param allowedHostnames of which the other side's certificate must name one; empty for any
- * @param verifyServers whether a member that is called must be trusted; false for generated certificates
- * @param verifyClientAddresses whether a member's certificate that names hosts must name the address it calls from
+ * @param server the listeners' certificate (none without TLS), the trusted CAs, and whether peers need a certificate
+ * @param clientCertFile presented on outgoing connections; null, together with {@code clientKeyFile}, to use the
+ *     listeners' certificate
+ * @param allowedCommonNames a peer's common name must be one of these; empty allows any
+ * @param allowedHostnames a peer's certificate must be valid for one of these; empty allows any
+ * @param verifyServers whether outgoing connections verify the peer's certificate; false for self-signed ones
+ * @param verifyClientAddresses whether a peer's source address must match its certificate's SANs, if there are any
  */
 public record PeerTlsConfig(
         TlsConfig server,
@@ -41,12 +40,12 @@ public record PeerTlsConfig(
         }
     }
 
-    /** Whether a caller's certificate proves that it may be a member. */
+    /** Returns whether callers are verified against a CA, so that a certificate proves the right to be a member. */
     public boolean trustsCallers() {
         return verifyServers && server.trustedCaFile() != null;
     }
 
-    /** What is shown to members that are called, and by what they are judged. */
+    /** Returns the TLS settings for outgoing connections to peers. */
     TlsConfig client() {
         return new TlsConfig(
                 clientCertFile == null ? server.certFile() : clientCertFile,

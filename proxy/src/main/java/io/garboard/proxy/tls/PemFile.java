@@ -34,8 +34,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one reader of certificates, keys and CRLs. As in Go, text and blocks of other types are skipped, and a key's encoding
- * is detected whatever its label says. Errors name the file and never quote it. Immutable.
+ * Parses certificates, keys and CRLs from a file. As in Go, other text and blocks are skipped, and a key's encoding is
+ * detected regardless of its label. Errors name the file but never quote its contents. Immutable.
  */
 public final class PemFile {
     private static final int MAX_BYTES = 32 << 20;
@@ -71,7 +71,7 @@ public final class PemFile {
         return content.clone();
     }
 
-    /** Time stamps say little about files that are replaced by moving a symbolic link. */
+    /** Compares contents, because timestamps are unreliable for files that are replaced by swapping a symlink. */
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof PemFile file && Arrays.equals(content, file.content);
@@ -87,12 +87,12 @@ public final class PemFile {
         return path.toString();
     }
 
-    /** At least one, in the file's order. DER and PKCS #7 are read too. */
+    /** Returns the certificates in file order, or throws if there are none. Also reads DER and PKCS #7. */
     public List<X509Certificate> certificates() throws IOException {
         return certificates(blocks("CERTIFICATE"));
     }
 
-    /** Only what Go would trust: no indented block, and no TRUSTED CERTIFICATE, which may say "reject". */
+    /** Returns the CAs. Like Go, skips indented blocks and TRUSTED CERTIFICATE blocks, which may express distrust. */
     List<X509Certificate> authorities() throws IOException {
         return certificates(blocks("CERTIFICATE", true));
     }
@@ -123,7 +123,7 @@ public final class PemFile {
         return List.copyOf(found);
     }
 
-    /** Of all CRLs in the file. Issuers are not compared, as in etcd. */
+    /** Returns the serial numbers that any CRL in the file revokes. Issuers are ignored, as in etcd. */
     Set<BigInteger> revokedSerials() throws IOException {
         Set<BigInteger> serials = new HashSet<>();
         List<byte[]> blocks = blocks("CRL");
@@ -142,7 +142,7 @@ public final class PemFile {
         return serials;
     }
 
-    /** The first one: PKCS #8, PKCS #1 or SEC 1. */
+    /** Returns the file's first private key, which may be encoded as PKCS #8, PKCS #1 or SEC 1. */
     public PrivateKey privateKey() throws IOException {
         List<byte[]> blocks = blocks("PRIVATE KEY");
         if (blocks.isEmpty()) {
@@ -155,7 +155,7 @@ public final class PemFile {
                 try {
                     return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(key));
                 } catch (InvalidKeySpecException e) {
-                    // Another algorithm, or another encoding.
+                    // Try the next algorithm, and then the other encodings.
                 }
             }
             try {
@@ -171,7 +171,7 @@ public final class PemFile {
         }
     }
 
-    /** The first public key, or else that of the first certificate. */
+    /** Returns the file's first public key or, if there is none, the key of its first certificate. */
     public PublicKey publicKey() throws IOException {
         List<byte[]> blocks = blocks("PUBLIC KEY");
         if (blocks.isEmpty()) {
@@ -185,7 +185,7 @@ public final class PemFile {
                 try {
                     return KeyFactory.getInstance(algorithm).generatePublic(new X509EncodedKeySpec(blocks.get(0)));
                 } catch (InvalidKeySpecException e) {
-                    // Another algorithm, or another encoding.
+                    // Try the next algorithm, and then PKCS #1.
                 }
             }
             return KeyEncodings.fromPkcs1Public(blocks.get(0));
@@ -198,12 +198,12 @@ public final class PemFile {
         return blocks(typeSuffix, false);
     }
 
-    /** A block without its end is an error: a half-written chain or CRL must not replace a whole one. */
+    /** Fails if a PEM block has no END line: a half-written chain or CRL must not replace a complete one. */
     private List<byte[]> blocks(String typeSuffix, boolean strict) throws IOException {
-        // Dropping NULs reads UTF-16 too, which PowerShell writes.
+        // Removing the NUL bytes makes UTF-16 files readable, which PowerShell writes.
         String text = new String(content, StandardCharsets.ISO_8859_1).replace("\0", "");
         List<byte[]> blocks = new ArrayList<>();
-        // Files without a final newline, joined by cat.
+        // Split END and BEGIN markers that share a line, as after concatenating files without a final newline.
         text = text.replace("----------", "-----\n-----");
         Matcher marker = MARKER.matcher(text);
         while (marker.find()) {
@@ -236,7 +236,7 @@ public final class PemFile {
     private static boolean isComment(String text, int marker, boolean orIndented) {
         for (int i = marker - 1; i >= 0 && text.charAt(i) != '\n' && text.charAt(i) != '\r'; i--) {
             char c = text.charAt(i);
-            // Above ASCII is a byte order mark.
+            // Ignore non-ASCII bytes, which are assumed to be a byte order mark.
             if ((orIndented || c > ' ') && c < 0x80 && c != '-') {
                 return true;
             }

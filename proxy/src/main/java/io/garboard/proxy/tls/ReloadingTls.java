@@ -33,9 +33,9 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * TLS whose files are read again while running: the certificate, its key, the trusted authorities and the revocations. A
- * new connection sees the newest contents that could be read; open connections stay as they are. Contents that cannot be
- * used are logged once, and the old ones stay in use. Thread-safe.
+ * Provides TLS from files that are reloaded at runtime: the certificate, its key, the trusted CAs and the CRL. New
+ * connections use the latest valid contents, and open connections are unaffected. If new contents are unusable, the
+ * error is logged once and the old ones stay in use. Thread-safe.
  */
 public final class ReloadingTls implements TlsProvider {
 
@@ -45,13 +45,13 @@ public final class ReloadingTls implements TlsProvider {
     private final AllowedNames allowed;
     private final InstantSource clock;
 
-    // Apart from each other, so that a broken key does not hold back a revocation.
+    // The key pair, the CAs and the CRL reload independently, so that a broken key does not delay a revocation.
     private final WatchedFiles<Optional<TlsKeyPair>> identity;
     private final WatchedFiles<List<X509Certificate>> trusted;
     private final WatchedFiles<Set<BigInteger>> revoked;
 
     /**
-     * Reads the files of a listener.
+     * Loads the TLS files of a listener.
      *
      * @throws IOException if a file cannot be read or used; the message names it
      */
@@ -59,7 +59,7 @@ public final class ReloadingTls implements TlsProvider {
         this(config, config.allowed(), true, InstantSource.system());
     }
 
-    /** @param listens false if it is for outgoing connections */
+    /** @param listens true for a listener, false for outgoing connections */
     ReloadingTls(TlsConfig config, AllowedNames allowed, boolean listens, InstantSource clock) throws IOException {
         TlsEngine.initialize();
         LenientCertificateFactory.install();
@@ -85,20 +85,19 @@ public final class ReloadingTls implements TlsProvider {
                 });
     }
 
-    /** Looks at the files every few seconds until the result is cancelled. */
+    /** Reloads changed TLS files every few seconds, until the returned future is cancelled. */
     public ScheduledFuture<?> checkPeriodically(ScheduledExecutorService executor) {
         return executor.scheduleWithFixedDelay(
                 this::reloadIfChanged, CHECK_INTERVAL_MILLIS, CHECK_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    /** Looks at the files now. */
     public void reloadIfChanged() {
         revoked.reloadIfChanged();
         trusted.reloadIfChanged();
         identity.reloadIfChanged();
     }
 
-    /** Exports expiry and reload failures, labelled with what these files are for. */
+    /** Registers gauges for expiry and reload failures, labelled with the files' {@code use}, such as "peer". */
     public void register(MeterRegistry registry, String use) {
         Gauge.builder(
                         "garboard_tls_reload_failed",
@@ -132,30 +131,30 @@ public final class ReloadingTls implements TlsProvider {
                 .orElseThrow();
     }
 
-    /** When the certificate that is shown expires, in seconds since 1970; 0 if none is shown. */
+    /** Returns when this side's certificate expires, in seconds since the Unix epoch, or 0 if there is none. */
     public long expirySeconds() {
         return identity.get()
                 .map(pair -> expiry(pair.certificateChain().subList(0, 1)))
                 .orElse(0L);
     }
 
-    /** Applies this to all TLS ports of a server. */
-    @SuppressWarnings("deprecation") // the library's way of advising against listing suites at all
+    /** Configures all TLS ports of the server. */
+    @SuppressWarnings("deprecation") // Armeria deprecates allowsUnsafeCiphers only to discourage its use
     public void configure(ServerBuilder server) {
         ServerTlsConfigBuilder tls = ServerTlsConfig.builder()
                 .clientAuth(config.demandsClientCertificate() ? ClientAuth.REQUIRE : ClientAuth.NONE)
                 .tlsCustomizer(
                         context -> TlsEngine.server(context, config, shown()).trustManager(trust(null)));
         if (!config.cipherSuites().isEmpty()) {
-            // Whoever lists suites may leave out those that HTTP/2 asks for, as in etcd.
+            // As in etcd, an explicit list may omit the cipher suites that HTTP/2 requires.
             tls.allowsUnsafeCiphers(true);
         }
         server.tlsProvider(this, tls.build());
     }
 
     /**
-     * For HTTP/2 connections to servers, which must show a certificate that is trusted and issued to the host that was
-     * called. Made anew for each connection, it has the newest files.
+     * Creates the context for one outgoing HTTP/2 connection, from the latest loaded files. If {@code verify} is set,
+     * the server's certificate must be trusted and valid for the host.
      */
     SslContext clientContext(@Nullable String host, boolean verify) throws SSLException {
         SslContextBuilder context = SslContextBuilder.forClient()
@@ -173,7 +172,7 @@ public final class ReloadingTls implements TlsProvider {
         return context.build();
     }
 
-    /** Of the certificate that is shown now; empty if there is none. */
+    /** Returns the common name of this side's current certificate; empty if there is none. */
     String commonName() throws IOException {
         TlsKeyPair pair = shown();
         try {

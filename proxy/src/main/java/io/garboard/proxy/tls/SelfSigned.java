@@ -25,7 +25,7 @@ import org.bouncycastle.asn1.x509.GeneralNames;
 import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.asn1.x509.KeyUsage;
 
-/** The certificate of {@code --auto-tls}: made once, kept in the data directory, signed by nobody but itself. */
+/** The self-signed certificate of {@code --auto-tls}, which is generated once and kept in the data directory. */
 public final class SelfSigned {
 
     private static final X500Principal NAME = new X500Principal("CN=etcd,O=etcd");
@@ -33,17 +33,17 @@ public final class SelfSigned {
 
     private SelfSigned() {}
 
-    /** Names the files that {@link #findOrCreate} finds or makes in a directory. */
+    /** Returns the settings with the paths that {@link #findOrCreate} uses, without touching the files. */
     public static TlsConfig in(Path directory) {
         return TlsConfig.of(directory.resolve("cert.pem"), directory.resolve("key.pem"));
     }
 
     /**
-     * Finds {@code cert.pem} and {@code key.pem} in a directory, or makes them.
+     * Finds {@code cert.pem} and {@code key.pem} in a directory, or generates them.
      *
      * @param hosts names and addresses that clients use
      * @param validityYears how long a new certificate is valid (etcd's {@code --self-signed-cert-validity})
-     * @throws IOException if they cannot be written; nothing usable is left then
+     * @throws IOException if the files cannot be written; no usable pair is left behind
      */
     public static TlsConfig findOrCreate(Path directory, List<String> hosts, int validityYears, Instant now)
             throws IOException {
@@ -55,7 +55,7 @@ public final class SelfSigned {
         Path keyFile = files.keyFile();
         if (isMissing(certFile) || isMissing(keyFile)) {
             DurableFiles.createDirectories(directory);
-            // The certificate is written last, so that it never stands beside another key.
+            // The certificate is deleted first and written last, so that a crash cannot pair it with the wrong key.
             Files.deleteIfExists(certFile);
             create(certFile, keyFile, hosts, validityYears, now);
         }
@@ -110,7 +110,7 @@ public final class SelfSigned {
         return "-----BEGIN " + type + "-----\n" + PEM.encodeToString(content) + "\n-----END " + type + "-----\n";
     }
 
-    /** Under an older release, a power failure can leave the file empty. */
+    /** An empty file counts as missing, because an older release could leave one after a power failure. */
     private static boolean isMissing(Path file) throws IOException {
         return Files.notExists(file) || Files.size(file) == 0;
     }

@@ -5,18 +5,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * TLS of listeners, in the terms of etcd's flags and with its error texts. All files are PEM and are read again while
- * running.
+ * TLS settings that mirror etcd's flags and validation errors. All files are PEM, and reloaded at runtime.
  *
- * @param certFile certificate chain, leaf first; {@link #NO_FILE} to show none, which only callers can
- * @param keyFile its private key: PKCS#8, PKCS#1 or SEC1; {@link #NO_FILE} together with the certificate
- * @param trustedCaFile who may sign client certificates; giving it demands client certificates, as in etcd
+ * @param certFile the certificate chain, leaf first; {@link #NO_FILE} for a client that presents none
+ * @param keyFile the private key in PKCS #8, PKCS #1 or SEC 1; {@link #NO_FILE} if there is no certificate
+ * @param trustedCaFile the CAs that verify the other side; makes a listener require client certificates, as in etcd
  * @param clientCertAuth whether clients must present a certificate
  * @param clientCrlFile revoked client certificates
  * @param allowed the names that a client certificate must have
- * @param cipherSuites Go's names, as in etcd; empty for the library's choice. TLS 1.3 suites cannot be chosen
- * @param minVersion the oldest protocol spoken
- * @param maxVersion the newest protocol spoken; null for the newest there is
+ * @param cipherSuites Go's names, as in etcd; empty for the defaults. TLS 1.3 suites are not configurable
+ * @param minVersion the lowest protocol version
+ * @param maxVersion the highest protocol version; null for the highest supported
  */
 public record TlsConfig(
         Path certFile,
@@ -29,7 +28,7 @@ public record TlsConfig(
         TlsVersion minVersion,
         @Nullable TlsVersion maxVersion) {
 
-    /** Stands for a file that is not there. */
+    /** The placeholder for a file that is not configured. */
     public static final Path NO_FILE = Path.of("");
 
     public TlsConfig {
@@ -50,23 +49,22 @@ public record TlsConfig(
         }
     }
 
-    /** A server certificate and nothing else. */
+    /** Returns settings with a server certificate, no client authentication, and defaults for the rest. */
     public static TlsConfig of(Path certFile, Path keyFile) {
         return ofClient(certFile, keyFile, null);
     }
 
     /**
-     * What a client needs.
+     * Returns the settings for a client.
      *
-     * @param certFile shown to servers; {@link #NO_FILE} for none
-     * @param caFile who may sign theirs; null for those whom Java trusts
+     * @param certFile presented to servers; {@link #NO_FILE} for none
+     * @param caFile the CAs that verify servers; null for the JVM's default trust store
      */
     public static TlsConfig ofClient(Path certFile, Path keyFile, @Nullable Path caFile) {
         return new TlsConfig(
                 certFile, keyFile, caFile, false, null, AllowedNames.ANY, List.of(), TlsVersion.TLS_1_2, null);
     }
 
-    /** Whether there is a certificate to show. */
     public boolean hasCertificate() {
         return !certFile.equals(NO_FILE);
     }

@@ -27,27 +27,27 @@ import org.jspecify.annotations.Nullable;
 public final class TlsEngine {
     private static final String ENGINE = "com.linecorp.armeria.tlsEngineType";
 
-    /** The JDK discards TLS 1.3 tickets if sessions may live longer than a week. */
+    /** A session timeout that disables resumption: the JDK discards TLS 1.3 tickets if it exceeds a week. */
     private static final long NO_TICKETS_SECONDS = Duration.ofDays(8).toSeconds();
 
     private TlsEngine() {}
 
-    /** To be called before the first use of TLS, when the JDK reads these properties. Idempotent. */
+    /** Sets TLS system properties. Call before the first use of TLS, when the JDK reads them. Idempotent. */
     public static void initialize() {
         Properties properties = System.getProperties();
         properties.putIfAbsent(ENGINE, "jdk");
         properties.putIfAbsent("jdk.tls.rejectClientInitiatedRenegotiation", "true");
-        // There is one certificate for all names, and the JDK rejects names with underscores.
+        // Disable SNI: one certificate serves all names, and the JDK rejects names with underscores.
         properties.putIfAbsent("jdk.tls.server.disableExtensions", "server_name");
-        // Go sends a certificate file whole, and accepts this much.
+        // Go sends every certificate in its file, and accepts certificate messages of this size.
         properties.putIfAbsent("jdk.tls.maxHandshakeMessageSize", "262144");
         properties.putIfAbsent("jdk.tls.maxCertificateChainLength", "256");
     }
 
-    /** Loads the classes of a handshake ahead of the first one. */
+    /** Loads the TLS classes in advance, to speed up the first handshake. */
     public static void preload() {
         try {
-            // Its initializer runs a self-test, which is the slowest step of a start with TLS.
+            // This class's initializer runs a self-test, which is the slowest step of a startup with TLS.
             Class.forName("io.netty.handler.ssl.JdkSslServerContext");
             SSLContext context = SSLContext.getInstance("TLS");
             context.init(null, new TrustManager[0], null);
@@ -55,7 +55,7 @@ public final class TlsEngine {
             engine.setUseClientMode(true);
             engine.beginHandshake();
         } catch (ClassNotFoundException | GeneralSecurityException | SSLException e) {
-            // Reported when the certificates are loaded.
+            // Preloading is optional. A real problem is reported when the certificates are loaded.
         }
     }
 
@@ -65,7 +65,7 @@ public final class TlsEngine {
                         "openssl".equalsIgnoreCase(System.getProperty(ENGINE)) ? SslProvider.OPENSSL : SslProvider.JDK);
     }
 
-    /** Outgoing connections never resume, so each one verifies the server. */
+    /** Disables session resumption, so that every outgoing connection verifies the server. */
     static SslContextBuilder client(SslContextBuilder context, TlsConfig config, @Nullable TlsKeyPair pair) {
         return common(context, config, pair).sslProvider(SslProvider.JDK).sessionTimeout(NO_TICKETS_SECONDS);
     }
@@ -82,9 +82,9 @@ public final class TlsEngine {
     }
 
     /**
-     * Proves a key pair by a handshake in memory.
+     * Checks that a key pair works, by running a handshake in memory.
      *
-     * @param listens whether it must work with a listener's engine, versions and cipher suites
+     * @param listens whether to use a listener's TLS implementation, protocol versions and cipher suites
      */
     static void prove(TlsKeyPair pair, TlsConfig config, boolean listens) throws IOException {
         List<EmbeddedChannel> ends = List.of(new EmbeddedChannel(), new EmbeddedChannel());

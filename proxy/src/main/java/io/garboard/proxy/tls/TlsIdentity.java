@@ -8,7 +8,7 @@ import java.security.cert.X509Certificate;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedKeyManager;
 
-/** One key and its chain, shown to whoever asks. A key store would refuse a chain with two candidates for an issuer. */
+/** Always presents the same key and chain. A KeyStore would reject a chain with two candidates for one issuer. */
 final class TlsIdentity extends X509ExtendedKeyManager {
     private static final String ALIAS = "key";
 

@@ -31,7 +31,7 @@ public enum TlsVersion {
         return flagValue;
     }
 
-    /** How the JDK and OpenSSL bindings call it. */
+    /** Returns the protocol name that the JDK and the OpenSSL bindings use. */
     public String jdkName() {
         return jdkName;
     }

@@ -29,8 +29,9 @@ import org.bouncycastle.asn1.DLSequence;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A certificate with an empty issuer or subject, as from cert-manager's SelfSigned issuer. Go accepts it; the JDK and Bouncy
- * Castle do not parse it. The JDK parses a copy with a name filled in, and the signature is checked on the original. Immutable.
+ * A certificate with an empty issuer or subject, such as cert-manager's SelfSigned issuer creates. Go accepts these,
+ * but the JDK and Bouncy Castle cannot parse them. So this class has the JDK parse a copy with a placeholder name, and
+ * verifies the signature against the original bytes. Immutable.
  */
 @SuppressWarnings("serial") // a Certificate is serialized as its encoding
 final class UnnamedCertificate extends X509Certificate {
@@ -44,7 +45,7 @@ final class UnnamedCertificate extends X509Certificate {
     private final X500Principal issuer;
     private final X500Principal subject;
 
-    /** @throws CertificateException if it has both names, or any other defect */
+    /** @throws CertificateException if the certificate is malformed, or has both a subject and an issuer */
     UnnamedCertificate(byte[] encoded, CertificateFactory jdk) throws CertificateException, IOException {
         ASN1Primitive whole = ASN1Primitive.fromByteArray(encoded);
         ASN1Encodable[] parts = elements(whole);
@@ -134,13 +135,13 @@ final class UnnamedCertificate extends X509Certificate {
     }
 
     @Override
-    @SuppressWarnings("deprecation") // still abstract
+    @SuppressWarnings("deprecation") // deprecated, but abstract in X509Certificate
     public Principal getIssuerDN() {
         return issuer;
     }
 
     @Override
-    @SuppressWarnings("deprecation") // still abstract
+    @SuppressWarnings("deprecation") // deprecated, but abstract in X509Certificate
     public Principal getSubjectDN() {
         return subject;
     }

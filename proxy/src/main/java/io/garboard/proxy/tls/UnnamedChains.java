@@ -11,7 +11,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** Finds a path to a CA where an {@link UnnamedCertificate} or a common name keeps the JDK's path builder from it. By Go's rules. */
+/**
+ * Finds a path to a CA by Go's rules, for chains that the JDK's path builder rejects: those with an empty subject or
+ * issuer ({@link UnnamedCertificate}), or with a common name outside the name constraints.
+ */
 final class UnnamedChains {
 
     /** Key usage, SAN, basic constraints, name constraints, CRL distribution points, policies, extended key usage. */

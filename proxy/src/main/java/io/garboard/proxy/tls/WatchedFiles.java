@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A value that is loaded from files again when they change, and kept when the new contents are unusable. Thread-safe. */
+/** A value that is reloaded when its files change. Unusable contents leave the old value in place. Thread-safe. */
 final class WatchedFiles<T> {
     private static final Logger LOG = LoggerFactory.getLogger(ReloadingTls.class);
 
@@ -47,7 +47,7 @@ final class WatchedFiles<T> {
 
     synchronized void reloadIfChanged() {
         List<PemFile> before = tried;
-        // A file that was missing counts as changed when it is back.
+        // Reset before reading, so that a file that goes missing counts as changed when it returns.
         tried = List.of();
         try {
             tried = read(paths);

@@ -1,4 +1,4 @@
-/** TLS as etcd's flags describe it, with certificates and trusted authorities read again while running. */
+/** TLS as configured by etcd's flags. Certificates and trusted CAs are reloaded at runtime. */
 @NullMarked
 package io.garboard.proxy.tls;
 

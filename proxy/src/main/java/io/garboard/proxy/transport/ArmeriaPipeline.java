@@ -12,7 +12,7 @@ final class ArmeriaPipeline {
     private final Class<? extends ChannelHandler> alpn;
     private final Class<? extends ChannelHandler> prefaceDetection;
 
-    /** Fails if this Armeria lacks one of the handlers, so that no listener opens without its limits. */
+    /** Fails if Armeria lacks an expected internal handler, so that no listener opens without connection limits. */
     ArmeriaPipeline() {
         this(
                 handlerType("ProtocolDetectionHandler"),

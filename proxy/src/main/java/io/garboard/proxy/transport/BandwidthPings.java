@@ -9,10 +9,10 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delays the acknowledgement of grpc-go's bandwidth pings while a connection carries little. That client pings after every
- * response unless a ping is outstanding, which doubles the wake-ups and system calls of both sides. It uses the pings only to
- * grow its window, so they are acknowledged promptly once enough is sent for the window to matter. Keepalive pings have another
- * payload. Confined to the event loop.
+ * Delays acknowledging grpc-go's bandwidth estimation pings while a connection has little traffic. grpc-go pings after
+ * every response unless a ping is outstanding, which doubles the wake-ups and system calls on both sides. It uses the
+ * pings only to grow its window, so they are acknowledged promptly once enough is sent for the window to matter.
+ * Keepalive pings have a different payload. Confined to the event loop.
  *
  * <p>Source: {@code internal/transport/bdp_estimator.go} of grpc-go.
  */
@@ -20,10 +20,10 @@ final class BandwidthPings {
 
     static final long PAYLOAD = 0x02041010090e0707L;
 
-    /** The client averages its first samples, and forgets later ones quickly. */
+    /** The first pings are not delayed, because grpc-go averages its first RTT samples but soon forgets later ones. */
     static final int PROMPT_ACKS = 10;
 
-    /** A quarter of the client's initial window. */
+    /** An acknowledgement is not delayed once this many bytes are sent: a quarter of the client's initial window. */
     static final int BUSY_BYTES = 16 << 10;
 
     static final long DELAY_MILLIS = 200;
@@ -38,16 +38,16 @@ final class BandwidthPings {
     private long sentBytes;
     private @Nullable Future<?> delayed;
 
-    /** What is left of the frame being written: a user's value may look like an acknowledgement. */
+    /** The bytes left in the current frame, tracked because a payload may look like a ping acknowledgement. */
     private long frameBytesLeft;
 
-    /** @param acknowledge writes and flushes an acknowledgement, which comes through {@link #withholds} */
+    /** @param acknowledge writes and flushes a ping acknowledgement, which passes through {@link #withholds} too */
     BandwidthPings(ScheduledExecutorService eventLoop, Runnable acknowledge) {
         this.eventLoop = eventLoop;
         this.acknowledge = acknowledge;
     }
 
-    /** Sees everything that the HTTP/2 handler writes; returns true for what must not be sent now. */
+    /** Call with every outbound HTTP/2 buffer. Returns true for an acknowledgement to drop now and resend later. */
     boolean withholds(ByteBuf bytes) {
         if (frameBytesLeft == 0 && bytes.equals(ACK)) {
             return delays();
@@ -60,7 +60,7 @@ final class BandwidthPings {
         sentBytes += bytes.readableBytes();
         if (sentBytes >= BUSY_BYTES && delayed != null && delayed.cancel(false)) {
             delayed = null;
-            // Not in the middle of a frame.
+            // Deferred, so that the acknowledgement is not written in the middle of a frame.
             eventLoop.execute(this::release);
         }
         return false;

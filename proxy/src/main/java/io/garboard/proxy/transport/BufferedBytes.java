@@ -9,9 +9,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The account of all connections' buffers ({@code --max-buffer-bytes}). Each byte is counted once: as an unsent response, as a
- * request that waits, or in the reservation of an admitted {@linkplain Uploads upload}. So requests never make a read wait, and
- * responses never get a write refused. Thread-safe.
+ * Tracks the bytes buffered by all connections against {@code --max-buffer-bytes}. Each byte counts once: as an unsent
+ * response, a queued request, or the reservation of an admitted {@linkplain Uploads large request}. The totals are
+ * separate, so requests never delay a read, and responses never cause a write to be refused. Thread-safe.
  */
 final class BufferedBytes {
 
@@ -20,12 +20,12 @@ final class BufferedBytes {
     private final AtomicLong requestBytes = new AtomicLong();
     private final Set<ClientConnection> waitingReaders = ConcurrentHashMap.newKeySet();
 
-    /** Only for the gauge. */
+    /** The number of reads that wait for buffer space. Used only for a metric. */
     final AtomicLong waitingReads = new AtomicLong();
 
     final Reservations uploads;
 
-    /** Only for senders that have shown their speed, so that slow ones cannot make them wait. */
+    /** Extra memory for the large requests of senders that have proved fast, so that slow ones cannot delay them. */
     final Reservations fastUploads;
 
     BufferedBytes(long max) {
@@ -38,7 +38,7 @@ final class BufferedBytes {
         long now = responseBytes.addAndGet(changeBytes);
         if (changeBytes < 0 && now < max && !waitingReaders.isEmpty()) {
             waitingReaders.forEach(connection -> {
-                // Before it looks: if it finds no room, it waits again.
+                // Remove the connection before waking it, since it registers again if it finds no room.
                 if (waitingReaders.remove(connection)) {
                     connection.advanceLater();
                 }
@@ -62,16 +62,16 @@ final class BufferedBytes {
         return responseBytes.get() >= max;
     }
 
-    /** Whether there was so much before this large response that it must not be added. */
+    /** Returns whether the buffered responses, without the one just added, have reached twice the limit. */
     boolean isFullBefore(long addedBytes) {
         return (responseBytes.get() - addedBytes) / 2 >= max;
     }
 
-    /** Advances a connection once, when there is room for responses. */
+    /** Registers the connection to be woken once, when there is room for responses. Does not block. */
     void await(ClientConnection connection) {
         waitingReaders.add(connection);
         if (!isFullOfResponses() && waitingReaders.remove(connection)) {
-            // It became free before this was known.
+            // Room may have become free before the connection was registered.
             connection.advanceLater();
         }
     }
@@ -96,12 +96,12 @@ final class BufferedBytes {
                 .register(registry);
     }
 
-    /** Without the reservations. */
+    /** Returns the buffered request and response bytes, without the reservations for large requests. */
     long bytes() {
         return responseBytes.get() + requestBytes.get();
     }
 
-    /** Memory for whole requests, which connections get in the order in which they asked. */
+    /** A memory budget from which large requests reserve their full size. Connections are served in FIFO order. */
     static final class Reservations {
         private final long maxBytes;
         private final Set<ClientConnection> waiting = new LinkedHashSet<>();
@@ -112,7 +112,7 @@ final class BufferedBytes {
             this.maxBytes = maxBytes;
         }
 
-        /** If it returns false, the connection keeps its place and is advanced when it should ask again. */
+        /** Tries to reserve memory. On failure the connection stays queued, and is woken when it should retry. */
         synchronized boolean tryTake(ClientConnection connection, long bytes) {
             waiting.add(connection);
             if (!waiting.iterator().next().equals(connection) || (takenBytes > 0 && takenBytes + bytes > maxBytes)) {
@@ -129,7 +129,7 @@ final class BufferedBytes {
             wakeNext();
         }
 
-        /** Gives up the connection's place. */
+        /** Removes the connection from the wait queue. */
         synchronized void leave(ClientConnection connection) {
             if (waiting.remove(connection)) {
                 wakeNext();
@@ -140,7 +140,7 @@ final class BufferedBytes {
             return takenBytes;
         }
 
-        /** How many requests have been given memory. */
+        /** Returns the number of reservations granted so far. */
         synchronized long admissions() {
             return admissions;
         }

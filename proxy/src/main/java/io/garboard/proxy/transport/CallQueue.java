@@ -4,9 +4,9 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Bounds the requests of one connection that the member works on. The rest wait in order. Confined to the event loop. */
+/** Limits the concurrent requests of one connection, and queues the rest in order. Confined to the event loop. */
 public final class CallQueue {
-    /** The member's queues hold some ten thousand requests for all clients. */
+    /** Keeps one connection from filling the member's queues, which hold some 10,000 requests for all clients. */
     private static final int MAX_RUNNING = 1_000;
 
     private static final long MAX_RUNNING_BYTES = 16 << 20;
@@ -26,24 +26,24 @@ public final class CallQueue {
         private boolean isRunning;
         private Uploads.@Nullable Upload upload;
 
-        /** What the connection is charged while the request is queued. */
+        /** The bytes charged to the connection while the request is queued. */
         private int heldBytes;
 
-        /** For a large request, which may be admitted at once. False if too many wait. */
+        /** Queues a large request for memory, which may be granted at once. Returns false if too many are waiting. */
         public boolean awaitUpload(int requestBytes, Uploads.Sender sender) {
             Uploads.Upload begun = connection.uploads.new Upload(requestBytes, sender);
             upload = begun;
             return connection.mayBeginUpload() && begun.enqueue();
         }
 
-        /** So much of a request that is not admitted has come in so long. */
+        /** Reports that a large request, while waiting for memory, has received {@code bytes} in {@code nanos}. */
         public void uploading(long bytes, long nanos) {
             if (upload != null) {
                 upload.received(bytes, nanos);
             }
         }
 
-        /** The whole request is here. */
+        /** Reports that the whole request has arrived. */
         public void uploaded() {
             if (upload != null) {
                 upload.arrived();
@@ -67,7 +67,10 @@ public final class CallQueue {
             return true;
         }
 
-        /** After {@link #tryAcquire} has failed: runs the task, which must not throw, in its turn. False if the queue is full. */
+        /**
+         * Queues a request for which {@link #tryAcquire} has failed. The task runs once the slot is acquired, and must
+         * not throw. Returns false if the request does not fit into the buffer limits.
+         */
         public boolean enqueue(Runnable task) {
             heldBytes = upload == null ? sizeBytes : 0;
             boolean fits = heldBytes == 0 || connection.hold(heldBytes);
@@ -87,7 +90,7 @@ public final class CallQueue {
             return isRunning;
         }
 
-        /** The member has responded, even if the call has ended. Idempotent. */
+        /** Frees the slot. Call when the member has responded, even if the call has already ended. Idempotent. */
         public void release() {
             if (isRunning) {
                 isRunning = false;

@@ -26,7 +26,7 @@ public final class ClientConnection implements AnswerRoom {
 
     private static final AttributeKey<ClientConnection> KEY = AttributeKey.valueOf(ClientConnection.class, "client");
 
-    /** A connection that buffers less than this is served even when the global limit is exceeded. */
+    /** A connection that buffers less than this may still send requests and short reads at the global limit. */
     private static final long LOW_WATER_BYTES = 64 << 10;
 
     private static final long SOCKET_BACKLOG_BYTES = 256 << 10;
@@ -53,20 +53,23 @@ public final class ClientConnection implements AnswerRoom {
 
     private long requestBytes;
 
-    /** The part of those that belongs to calls which wait long, as for a lock. */
+    /** The part of {@link #requestBytes} that is held by long-waiting calls, such as lock requests. */
     private long retainedBytes;
-    /** Received for streams that have not asked for their next request. */
+    /** The bytes received on streams whose handlers have not asked for the next request yet. */
     private long unreadBytes;
-    /** Granted to chunks that exceed their stream's flow-control window. */
+    /** The bytes granted to response chunks that exceed their stream's flow-control window. */
     private long readAheadBytes;
 
     /** Responses queued for the event loop. */
     private final AtomicLong createdBytes = new AtomicLong();
     /** Responses waiting for the client's flow-control window. Written by the event loop. */
     private volatile long unsentBytes;
-    /** A large response must not delay lease renewals on the same connection. Written by the event loop. */
+    /**
+     * The largest buffered response. Short reads do not count it against the limit, so that one large response cannot
+     * delay lease renewals on the same connection. Written by the event loop.
+     */
     private volatile long largestResponseBytes;
-    // As last reported to all.
+    // The amounts last reported to the global totals.
     private long reportedResponseBytes;
     private long reportedRequestBytes;
 
@@ -83,8 +86,8 @@ public final class ClientConnection implements AnswerRoom {
     }
 
     /**
-     * The size of the channel's outbound buffer. The HTTP library does not bound it, so responses pile up there if a
-     * client opens its flow-control windows and stops reading. Any thread.
+     * Returns the size of the channel's outbound buffer. Armeria does not bound it, so responses pile up there if a
+     * client opens its flow-control windows and stops reading. Thread-safe.
      */
     static long socketQueueBytes(@Nullable Channel channel) {
         ChannelOutboundBuffer outbound =
@@ -101,7 +104,7 @@ public final class ClientConnection implements AnswerRoom {
         }
     }
 
-    /** Streams close one by one, and the capacity they free must not start the remaining calls. */
+    /** Stops starting queued calls, which would otherwise use the capacity freed as the streams close one by one. */
     void closing() {
         closing = true;
     }
@@ -114,7 +117,7 @@ public final class ClientConnection implements AnswerRoom {
         buffersFreed();
     }
 
-    /** Called when the socket has closed. No later check would correct the global total. */
+    /** Updates the global buffer totals when the socket has closed, since no periodic check will follow. */
     void buffersFreed() {
         unread(0);
         advanceLater();
@@ -176,7 +179,10 @@ public final class ClientConnection implements AnswerRoom {
         return calls.isBacklogged() || !hasRoom(false);
     }
 
-    /** Nothing starts while the connection closes. Once it is closed, everything may, and finds that its call has ended. */
+    /**
+     * Returns whether queued work may start. While the connection is open, {@code withinLimits} decides. While it is
+     * closing, nothing starts. Once it is closed, everything starts, and finds that its call has ended.
+     */
     boolean admits(boolean withinLimits) {
         return closing ? closed : withinLimits;
     }
@@ -196,7 +202,7 @@ public final class ClientConnection implements AnswerRoom {
         return true;
     }
 
-    /** As {@link #hold}, for a whole request that its call keeps. */
+    /** Charges bytes like {@link #hold}, for a complete request that a long-waiting call keeps in memory. */
     public boolean retain(long bytes) {
         boolean fits = hold(bytes);
         retainedBytes += fits ? bytes : 0;
@@ -209,7 +215,10 @@ public final class ClientConnection implements AnswerRoom {
         release(bytes);
     }
 
-    /** Whether a chunk may exceed its stream's window. Such chunks get half of the limit, so that other reads keep the rest. */
+    /**
+     * Tries to reserve room for a response chunk that exceeds its stream's flow-control window. Such chunks may use
+     * half of the limit, which leaves the rest to other reads.
+     */
     public boolean beginReadAhead(int chunkBytes) {
         boolean fits =
                 Math.max(readAheadBytes, unsentBytes) + chunkBytes <= maxBytes / 2 && !all.isHalfFullOfResponses();
@@ -222,14 +231,14 @@ public final class ClientConnection implements AnswerRoom {
         readAheadBytes -= chunkBytes;
     }
 
-    /** Whether paused streams with so many unsent bytes are why reads wait. Other responses drain by themselves. */
+    /** Returns whether the unsent bytes of paused streams make reads wait. Other responses drain by themselves. */
     boolean areReadsHeldUpBy(long pausedBytes) {
         return all.isFullOfResponses()
                 ? pausedBytes >= maxBytes / 4
                 : pausedBytes >= maxBytes && !waitingReads.isEmpty();
     }
 
-    /** Whether another upload may wait here, with what its window lets it send. */
+    /** Returns whether another large request may queue. Even while queued, it can fill its flow-control window. */
     boolean mayBeginUpload() {
         return !uploads.isAnyWaiting() || !all.isFullOfRequests();
     }
@@ -264,7 +273,7 @@ public final class ClientConnection implements AnswerRoom {
                 waitingBytes < maxBytes && (!all.isFullOfResponses() || (!isLong && waitingBytes < LOW_WATER_BYTES)));
     }
 
-    /** The buffered response bytes that count against a long or a short read. */
+    /** Returns the buffered response bytes that count against a new read. Short reads ignore the largest response. */
     private long waitingBytes(boolean isLong) {
         return createdBytes.get() + unsentBytes + socketQueueBytes(channel) - (isLong ? 0 : largestResponseBytes);
     }
@@ -303,7 +312,7 @@ public final class ClientConnection implements AnswerRoom {
     void unsent(long changeBytes) {
         unsentBytes += changeBytes;
         if (changeBytes > largestResponseBytes) {
-            // Each response is queued in one piece.
+            // Each response is queued in a single write, so changeBytes is its full size.
             largestResponseBytes = changeBytes;
         }
         if (changeBytes < 0) {
@@ -357,18 +366,21 @@ public final class ClientConnection implements AnswerRoom {
         return requestBytes + unreadBytes + uploads.waitingBytes() + responseBytes();
     }
 
-    /** What waits for the client to read it. */
+    /** Returns the response bytes that wait for the client to read them. */
     long responseBytes() {
         return unsentBytes + socketQueueBytes(channel);
     }
 
-    /** Whether much memory waits for the client to send or read on. Queued and retained requests wait for the member instead. */
+    /**
+     * Returns whether significant request memory is held until the client sends more, or reads its responses. Queued
+     * and retained requests do not count, because they wait for the member.
+     */
     boolean owesRequests() {
         long owedBytes = (calls.isEmpty() ? requestBytes - retainedBytes : 0) + (responseBytes() > 0 ? unreadBytes : 0);
         return uploads.isAnyArriving() || owedBytes >= LOW_WATER_BYTES;
     }
 
-    /** Any thread. */
+    /** Schedules {@link #advance} on the event loop. Thread-safe. */
     void advanceLater() {
         if (advanceScheduled.compareAndSet(false, true)) {
             try {

@@ -32,40 +32,40 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Adds to one connection what the HTTP library lacks: an end for those that never ask for anything, turns for those that
- * ask for much, pings as in gRPC, a limit on streams that holds from the first one on, and a writer that survives cancelled
- * streams. Confined to the connection's event loop, but for what {@link OpenConnections} asks.
+ * Adds protections that Armeria lacks to one connection: a timeout for clients that never start to speak HTTP, fair
+ * reads, gRPC's ping rules, a stream limit that applies from the first stream, and writes that survive cancelled
+ * streams. Confined to the connection's event loop, except for the methods that {@link OpenConnections} calls.
  *
- * <p>It sits below the HTTP/2 handler, which is added to the pipeline once the client has shown that it speaks HTTP/2. That
- * handler's first act is to write its settings, before it reads any request: this is when its parts are fitted.
+ * <p>The guard sits between the socket and the HTTP/2 handler, which Armeria adds once it detects HTTP/2. That handler
+ * writes its SETTINGS before it reads any request, and the guard installs its hooks during that write.
  */
 public final class ConnectionGuard extends ChannelDuplexHandler {
 
     /**
-     * What a listener expects of its connections.
+     * The rules for a listener's connections.
      *
-     * @param pings how often the other side may ping
-     * @param keepalive when this side does
-     * @param maxStreams open at a time
-     * @param service serves what the HTTP library does not
+     * @param pings how often the client may ping
+     * @param keepalive when the server pings
+     * @param maxStreams the maximum number of concurrent streams
+     * @param service serves the streams that bypass Armeria
      */
     public record Rules(PingPolicy.Pace pings, Keepalive keepalive, int maxStreams, FrameService service) {}
 
     private static final Logger LOG = LoggerFactory.getLogger(ConnectionGuard.class);
 
-    /** A connection is in use for so long after each byte. */
+    /** How long a connection counts as in use after it last received data. */
     private static final long BUSY_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-    /** For a last frame to reach a client that still reads. */
+    /** How long a close waits for the final GOAWAY or close_notify to be written. */
     private static final long FAREWELL_MILLIS = 200;
 
     /**
-     * Armeria aborts the calls of an HTTP/1.1 connection one second after it has closed ({@code
-     * HttpServerHandler.channelInactive}). Until this time has passed, the limits of an open connection apply to them.
+     * How long the calls of a closed HTTP/1.1 connection stay subject to its limits. Armeria aborts them only one
+     * second after the close ({@code HttpServerHandler.channelInactive}).
      */
     private static final long HTTP1_ABORT_MILLIS = 2_000;
 
-    /** Of one event loop: it needs some milliseconds for them. */
+    /** Accepting pauses when an event loop has more pending tasks than this, which is some milliseconds of work. */
     private static final int MANY_TASKS = 16;
 
     private static final int ACCEPTOR_PAUSE_MILLIS = 10;
@@ -78,10 +78,10 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
     private final PacedReader reader;
     private final StallMonitor stalls;
 
-    /** Null before the other side has spoken HTTP/2. Written by the event loop. */
+    /** Null until the client is known to speak HTTP/2. Written by the event loop. */
     private volatile @Nullable OpenStreams streams;
 
-    /** Likewise. */
+    /** Null until the client is known to speak HTTP/2. Written by the event loop. */
     private volatile @Nullable GoAway goAway;
 
     private @Nullable SilenceMonitor silence;
@@ -94,7 +94,7 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
     private volatile boolean authenticated;
     private volatile long heardNanos = System.nanoTime();
 
-    /** Without an answer, or with one that goes on. Written by the event loop. */
+    /** The number of HTTP/1.1 requests whose response is not completely written. Written by the event loop. */
     private volatile int http1Requests;
 
     private ConnectionGuard(Channel channel, Rules rules, OpenConnections connections) {
@@ -108,7 +108,6 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
         this.stalls = new StallMonitor(channel, client, connections.buffers(), reader, this::close);
     }
 
-    /** Guards a new connection, from its first moment on. */
     static void install(ChannelPipeline pipeline, ArmeriaPipeline armeria, Rules rules, OpenConnections connections) {
         consolidateFlushes(pipeline);
         paceAcceptor(pipeline.channel());
@@ -122,15 +121,15 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
     }
 
     /**
-     * Answers come from the apply loop as many at a time as a batch has, each with a flush. Those of one connection go out
-     * in one system call, when the event loop has made all of them.
+     * Merges a connection's flushes into one system call, since the apply loop completes a whole batch of responses at
+     * once, each with its own flush.
      *
-     * <p>This demands that the channel has no marks for what waits in front of its socket, as the HTTP library sees to:
-     * whatever passes the high one is flushed at once, which brings the channel back under the low one, at which the HTTP/2
-     * handler writes what waits. That may happen between the header of a frame and its payload.
+     * <p>This relies on Armeria disabling the channel's write buffer water marks. Otherwise, crossing the high mark
+     * would flush at once and make the channel writable again, and the HTTP/2 handler would write its pending data,
+     * possibly between a frame's header and its payload.
      *
-     * <p>Nor may many flushes bring one forward. The HTTP/2 handler flushes while it closes a stream: whoever hears then
-     * that something has left, and writes, finds that stream half closed, which ends the connection.
+     * <p>The number of merged flushes must be unlimited too. The HTTP/2 handler flushes while it closes a stream. If
+     * that flush ran at once, a write listener could write to the partly closed stream, which fails the connection.
      */
     private static void consolidateFlushes(ChannelPipeline pipeline) {
         if (pipeline.get(FlushConsolidationHandler.class) != null) {
@@ -139,15 +138,15 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
         }
     }
 
-    /** Netty would close what the other side has closed, or what cannot be written to, with all its streams at once. */
+    /** Keeps Netty from closing the channel on EOF or a write error, which would close all its streams at once. */
     private static void leaveClosingToGuard(ChannelConfig config) {
         config.setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
         config.setAutoClose(false);
     }
 
     /**
-     * New connections come to their event loop as tasks, and so do answers: if it has too many to do, the next ones wait in
-     * front of the listener for a moment.
+     * Pauses accepting briefly if the event loop has many pending tasks. New connections and responses both reach the
+     * loop as tasks, so a flood of connections would delay responses.
      */
     private static void paceAcceptor(Channel channel) {
         Channel listener = channel.parent();
@@ -173,7 +172,7 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
                 .schedule(this::closeUnlessEstablished, connections.limits().establishMillis(), TimeUnit.MILLISECONDS);
     }
 
-    // ---- connections that are not needed, asked for by any thread ----
+    // ---- eviction and shutdown, which any thread may request ----
 
     private void closeUnlessEstablished() {
         if (!established) {
@@ -181,7 +180,7 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
         }
     }
 
-    /** Whether both come from one host to one port. */
+    /** Returns whether both connections come from the same host, and go to the same local address and port. */
     boolean hasSameSource(ConnectionGuard other) {
         return Objects.equals(channel.localAddress(), other.channel.localAddress())
                 && Objects.equals(host(), other.host());
@@ -200,8 +199,8 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
     }
 
     /**
-     * Whether it would hardly be missed. A gRPC client reconnects at once, so evicting one only starts a storm, and a client with
-     * a certificate is never evicted.
+     * Returns whether the connection may be evicted: it is not established yet, or unused. Established connections with
+     * a client certificate are exempt, and so are those of gRPC clients, which would only reconnect in a storm.
      */
     boolean isIdle() {
         OpenStreams open = streams;
@@ -221,7 +220,7 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
         });
     }
 
-    /** Does not wait for the client, as a close through the HTTP/2 handler would. On the event loop. */
+    /** Closes the connection without waiting for the client, unlike the HTTP/2 handler. Call on the event loop. */
     void close() {
         ChannelHandlerContext ctx = channel.pipeline().context(this);
         SslHandler tls = channel.pipeline().get(SslHandler.class);
@@ -238,12 +237,12 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
         }
     }
 
-    /** Any thread. */
+    /** Thread-safe. */
     void closeLater() {
         channel.eventLoop().execute(() -> close());
     }
 
-    /** Tells an HTTP/2 client to start no more calls here. */
+    /** Sends GOAWAY, which tells an HTTP/2 client to start no more calls on this connection. */
     void goAway() {
         channel.eventLoop().execute(() -> {
             if (goAway != null && !closing) {
@@ -256,19 +255,19 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
         return connections.isStopping();
     }
 
-    /** After {@link #goAway()}: whether a call may still be on its way. */
+    /** Returns whether a new call may still arrive. Meaningful only after {@link #goAway()}. */
     boolean expectsCalls() {
         GoAway sent = goAway;
         return sent == null ? !established : !sent.isFinal();
     }
 
-    /** Whether a call is open. It stays so until its response has reached the socket. */
+    /** Returns whether any call is open. A call stays open until its response has reached the socket. */
     boolean isSending() {
         OpenStreams open = streams;
         return (open != null && !open.isNone()) || http1Requests > 0;
     }
 
-    /** Called about once a second. */
+    /** Schedules a check for a stalled client. Called about once a second. */
     void check() {
         channel.eventLoop().execute(() -> {
             if (!closing) {
@@ -277,7 +276,7 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
         });
     }
 
-    // ---- what comes in ----
+    // ---- inbound events ----
 
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object msg) throws Exception {
@@ -307,9 +306,9 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
         }
     }
 
-    /** So many requests of HTTP/1.1 are open now. */
+    /** Records the current number of open HTTP/1.1 requests. */
     void http1Requests(int open) {
-        // In this order, so that a stop sees the first request as either expected or open.
+        // The order of these writes matters: a shutdown must see the first request as either expected or open.
         http1Requests = open;
         established = true;
     }
@@ -321,7 +320,7 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
         }
         reader.close();
         super.channelInactive(ctx);
-        // Not before: for a call that has not ended, the member would read all that waits.
+        // closed() starts all waiting reads, so it must not run until their calls have ended.
         if (http1Requests == 0) {
             client.closed();
         } else {
@@ -330,7 +329,7 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
         }
     }
 
-    // ---- what goes out ----
+    // ---- outbound events ----
 
     @Override
     public void write(ChannelHandlerContext ctx, Object msg, ChannelPromise promise) throws Exception {
@@ -340,11 +339,11 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
             if (http2 != null) {
                 fit(ctx, http2);
                 if (isStopping()) {
-                    // The connection was still in its handshakes when the others were told.
+                    // This connection was still in its handshake when the others were sent GOAWAY.
                     goAway();
                 }
             } else {
-                // An answer to a request of HTTP/1.1.
+                // Without an HTTP/2 handler, this write is an HTTP/1.1 response.
                 established = true;
             }
         }
@@ -362,7 +361,7 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
         }
     }
 
-    /** HTTP/2 flushes after every read, and TLS would allocate a buffer to find that it has nothing to send. */
+    /** Skips empty flushes. The HTTP/2 handler flushes after every read, and TLS would allocate a buffer each time. */
     @Override
     public void flush(ChannelHandlerContext ctx) {
         if (unflushed) {
@@ -411,9 +410,7 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
         }
     }
 
-    /**
-     * Closed with thousands of streams at once, it would keep the event loop from all others for as long as half a second.
-     */
+    /** Closes the streams in batches. Closing thousands at once could block the event loop for half a second. */
     @Override
     public void close(ChannelHandlerContext ctx, ChannelPromise promise) {
         if (closing) {
@@ -444,7 +441,10 @@ public final class ConnectionGuard extends ChannelDuplexHandler {
         }
     }
 
-    /** The HTTP/2 handler closes only once its GOAWAY is written, which a client prevents by not reading. */
+    /**
+     * Closes the connection shortly after a GOAWAY with an error. The HTTP/2 handler would wait until that frame is
+     * written, which a client can prevent by not reading.
+     */
     private final class CloseAfterError extends Http2ConnectionAdapter {
         @Override
         public void onGoAwaySent(int lastStreamId, long errorCode, ByteBuf debugData) {

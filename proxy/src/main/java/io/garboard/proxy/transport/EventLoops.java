@@ -34,7 +34,7 @@ public final class EventLoops {
 
     private final EventLoopGroup group;
 
-    /** Starts so many threads. To be closed by whoever is told to do so. */
+    /** Starts the given number of event loop threads. The owner must shut them down. */
     public EventLoops(int threads, String name) {
         IoHandlerFactory handlers = handlers();
         group = handlers == null
@@ -43,7 +43,7 @@ public final class EventLoops {
         supervise(group, name);
     }
 
-    /** One for each processor, as far as direct memory goes: each keeps buffers of its own. */
+    /** Starts one event loop per processor, or fewer if direct memory is short, since each has its own buffers. */
     public static EventLoops ofProxy() {
         long byMemory = Math.max(2, ConnectionLimits.directMemoryBytes() / (48 << 20));
         return new EventLoops((int) Math.min(Runtime.getRuntime().availableProcessors(), byMemory), "garboard-proxy");
@@ -54,20 +54,20 @@ public final class EventLoops {
     }
 
     /**
-     * Ends the threads, with the connections that are still open.
+     * Shuts down the threads, and closes the connections that are still open.
      *
-     * @return false if they are still busy after two seconds
+     * @return false if the threads have not terminated after two seconds
      */
     public boolean close() {
         return group.shutdownGracefully(0, 1, SECONDS).awaitUninterruptibly(2, SECONDS);
     }
 
-    /** One thread that accepts connections, and ends at once when its listener is closed. */
+    /** Starts one thread that accepts connections. It shuts down without a quiet period. */
     public static EventLoopGroup acceptor(String name) {
         return acceptor(name, socket -> {});
     }
 
-    /** Also passes on the listening socket, which Armeria does not expose. */
+    /** Starts an acceptor thread, and passes its listening socket, which Armeria hides, to {@code sockets}. */
     public static EventLoopGroup acceptor(String name, Consumer<Channel> sockets) {
         IoHandlerFactory handlers = handlers();
         EventLoopGroup group = handlers == null
@@ -77,12 +77,12 @@ public final class EventLoops {
         return group;
     }
 
-    /** Starts the threads, which Netty would do on first use, and reports a loop that ends or blocks. */
+    /** Starts the threads eagerly, instead of on first use, and registers a stall detector for each loop. */
     private static void supervise(EventLoopGroup group, String name) {
         for (EventExecutor loop : group) {
             ProcessThreads.retryStart(name, () -> loop.execute(() -> {}));
             StallDetector stalls = new StallDetector(name).register();
-            // The next probe always counts as pending work.
+            // Keep one unit of work pending at all times, so that a loop that runs no probe counts as stalled.
             stalls.begin();
             Runnable probe = () -> {
                 stalls.begin();
@@ -94,7 +94,7 @@ public final class EventLoops {
         }
     }
 
-    /** Netty only logs the failure that ends a loop, and with it all of that loop's connections. */
+    /** Reports a failure that ends the loop and all its connections to the supervisor. Netty would only log it. */
     private static final class SupervisedLoop extends SingleThreadIoEventLoop {
         SupervisedLoop(IoEventLoopGroup group, Executor executor, IoHandlerFactory handlers, long tasksMillis) {
             super(group, executor, handlers, Integer.MAX_VALUE, RejectedExecutionHandlers.reject(), tasksMillis);
@@ -106,7 +106,7 @@ public final class EventLoops {
         }
     }
 
-    /** Null if the HTTP library is told to use something unusual. */
+    /** Returns null if Armeria is configured for a transport other than epoll or NIO. */
     private static @Nullable IoHandlerFactory handlers() {
         return switch (Flags.transportType()) {
             case EPOLL -> EpollIoHandler.newFactory();
@@ -115,7 +115,7 @@ public final class EventLoops {
         };
     }
 
-    /** The HTTP library ends it without arguments, for which the default is to wait two seconds for more to do. */
+    /** An acceptor group that skips Netty's default quiet period of two seconds when Armeria shuts it down. */
     private static final class Acceptor extends MultiThreadIoEventLoopGroup {
         private final Consumer<Channel> sockets;
 
@@ -143,12 +143,12 @@ public final class EventLoops {
     }
 
     /**
-     * By default an event loop goes on with tasks for up to a second before it looks at its connections again, and each new
-     * connection is a task: who opens one after the other would keep all others waiting.
+     * Event loops that poll for I/O frequently. By default a loop runs tasks for up to a second between polls. Each new
+     * connection is a task, so a client that keeps connecting would starve the others.
      */
     private static final class Workers extends MultiThreadIoEventLoopGroup {
 
-        /** Looked at after each 64 tasks. */
+        /** How long a loop may run tasks before it polls for I/O. Netty checks the time after every 64 tasks. */
         private static final int TASKS_MILLIS = 1;
 
         Workers(int count, ThreadFactory threads, IoHandlerFactory handlers) {

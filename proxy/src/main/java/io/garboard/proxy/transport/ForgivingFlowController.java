@@ -12,29 +12,29 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Names the failure of what was still to be written when a stream was closed. The HTTP library takes any failure to write
- * but {@link ClosedStreamException} for a broken connection, which takes no more calls and is closed after its last stream;
- * but a client that cancels a call whose answer is held up by flow control breaks nothing.
+ * A flow controller that counts queued bytes, and fails a closed stream's writes with {@link ClosedStreamException}.
+ * Armeria treats any other write failure as a broken connection, which it drains and closes. That must not happen just
+ * because a client cancels a call whose response is blocked by flow control.
  */
 final class ForgivingFlowController implements Http2RemoteFlowController {
 
-    /** Hears of what is sent on a connection: a large answer goes piece by piece. */
+    /** Observes a connection's flow-controlled writes. A large response is written in several parts. */
     interface Outflow {
 
-        /** So many bytes more wait to be written. */
+        /** Called when bytes are queued for writing. */
         void queued(int sizeBytes);
 
-        /** So many fewer, since they were written, or their stream is gone. */
+        /** Called when queued bytes have been written, or discarded with their stream. */
         void left(int sizeBytes);
 
-        /** Something is about to be written. */
+        /** Called just before a payload, or a part of one, is written. */
         void writing();
     }
 
     private final Http2RemoteFlowController delegate;
     private final Outflow sent;
 
-    /** The queued payloads that are worth taking back from a stalled client: large ones, and those beyond their window. */
+    /** The queued payloads to reclaim if the client stalls: large ones, and those that exceed their stream's window. */
     private final Set<Forgiving> held = new LinkedHashSet<>();
 
     ForgivingFlowController(Http2RemoteFlowController delegate, Outflow sent) {
@@ -50,12 +50,12 @@ final class ForgivingFlowController implements Http2RemoteFlowController {
         delegate.addFlowControlled(stream, added);
     }
 
-    /** Counts one check for each payload that its stream's own window holds up. */
+    /** Increments the blocked count of each tracked payload whose stream window is empty. Call once per stall check. */
     void countBlocked() {
         held.forEach(each -> each.blockedChecks += windowSize(each.stream) <= 0 ? 1 : 0);
     }
 
-    /** The unsent bytes of each stream that has sent nothing for so many checks, oldest payload first. */
+    /** Returns the unsent bytes of each stream that has been blocked for {@code checks} stall checks, oldest first. */
     Map<Http2Stream, Long> blockedFor(int checks) {
         Map<Http2Stream, Long> bytes = new LinkedHashMap<>();
         held.stream()
@@ -75,7 +75,7 @@ final class ForgivingFlowController implements Http2RemoteFlowController {
         private boolean large;
         private int blockedChecks;
 
-        /** Reported as queued, and not yet as left. The payload's size will not do: a merge after a failed write lowers it. */
+        /** The bytes still counted as queued. A merge after a failed write makes {@code payload.size()} too low. */
         private int countedBytes;
 
         Forgiving(Http2Stream stream, FlowControlled payload) {
@@ -106,7 +106,7 @@ final class ForgivingFlowController implements Http2RemoteFlowController {
         public void error(ChannelHandlerContext ctx, Throwable cause) {
             forget();
             left(countedBytes);
-            // The codec looks for its own exception among the causes, and finds that only a stream is concerned.
+            // Keep the cause: Netty's codec finds the stream error there, and leaves the connection open.
             boolean streamOnly = cause instanceof Http2Exception e && Http2Exception.isStreamError(e);
             payload.error(ctx, streamOnly ? new ClosedStreamException(cause) : cause);
         }

@@ -4,17 +4,17 @@ import io.netty.channel.Channel;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2FrameListener;
 
-/** Serves some of the streams of HTTP/2 connections on their frames, without the HTTP library. Thread-safe. */
+/** Serves selected HTTP/2 streams directly from their frames, bypassing Armeria. Thread-safe. */
 @FunctionalInterface
 public interface FrameService {
 
-    /** Leaves all streams to the library. */
+    /** Leaves all streams to Armeria. */
     FrameService NONE = (http2, channel, rest) -> rest;
 
     /**
-     * Takes part in a connection. Called once for each, on its event loop.
+     * Returns the frame listener for a new connection. Called once per connection, on its event loop.
      *
-     * @param rest hears of all frames of the streams that are not served here
+     * @param rest must receive all frames of the streams that this service does not handle
      */
     Http2FrameListener serve(Http2ConnectionHandler http2, Channel channel, Http2FrameListener rest);
 }

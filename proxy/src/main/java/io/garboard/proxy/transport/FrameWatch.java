@@ -15,10 +15,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks at the frames that ask for an answer without being a call: each costs the server a frame in return, so a client may
- * send few of them. Refuses streams beyond the limit, from the first on: the library's own limit holds once the client has
- * acknowledged it, and takes what is still on its way for such a stream for an offence that ends all others. Confined to an
- * event loop.
+ * Limits a client's PING and SETTINGS frames, each of which costs an acknowledgement, and refuses streams beyond the
+ * concurrency limit. Armeria's own stream limit applies only once the client has acknowledged it, and treats frames
+ * still in flight for a refused stream as a connection error. Confined to an event loop.
  */
 final class FrameWatch extends Http2FrameListenerDecorator {
 
@@ -32,7 +31,7 @@ final class FrameWatch extends Http2FrameListenerDecorator {
     private final GoAway goAway;
     private final Runnable established;
     private int settings;
-    /** Streams that were refused since the client last took something off the line. */
+    /** The number of consecutive streams refused while the outbound buffer was backlogged. */
     private int refusedInVain;
 
     private boolean endedForPings;
@@ -84,7 +83,7 @@ final class FrameWatch extends Http2FrameListenerDecorator {
     }
 
     private boolean isRefused(ChannelHandlerContext ctx, int streamId) {
-        // Only the newest: headers may also be the end of a request that was let in.
+        // Refuse only the newest stream: HEADERS may also be the trailers of an accepted request.
         boolean refused = streamId == http2.connection().remote().lastStreamCreated() && streams.isTooMany();
         if (refused) {
             var unused = http2.resetStream(ctx, streamId, Http2Error.REFUSED_STREAM.code(), ctx.newPromise());
@@ -96,7 +95,7 @@ final class FrameWatch extends Http2FrameListenerDecorator {
         return refused;
     }
 
-    /** Each of the refused streams is kept until its refusal has left. */
+    /** Disconnects a client that does not read: each refused stream holds memory until its RST_STREAM is sent. */
     private static void disconnect(ChannelHandlerContext ctx) {
         LOG.warn(
                 "closing connection to {}: it keeps exceeding the concurrent stream limit",
@@ -106,7 +105,7 @@ final class FrameWatch extends Http2FrameListenerDecorator {
 
     @Override
     public void onSettingsAckRead(ChannelHandlerContext ctx) throws Http2Exception {
-        // It has just been put in force again.
+        // The SETTINGS acknowledgement has just re-enabled Armeria's stream limit.
         disableLibraryLimit();
         super.onSettingsAckRead(ctx);
     }
@@ -126,7 +125,7 @@ final class FrameWatch extends Http2FrameListenerDecorator {
         super.onPingAckRead(ctx, data);
     }
 
-    /** In the words that gRPC clients understand: they double the time between their pings. */
+    /** Sends GOAWAY with {@code too_many_pings}, which makes gRPC clients double their ping interval, and closes. */
     private void end(ChannelHandlerContext ctx) {
         if (endedForPings) {
             return;
@@ -150,7 +149,8 @@ final class FrameWatch extends Http2FrameListenerDecorator {
             throw Http2Exception.connectionError(Http2Error.ENHANCE_YOUR_CALM, "too many SETTINGS");
         }
         if (settings == 1) {
-            // They are in force without the library, which makes the connection's window larger each time.
+            // Pass only the first SETTINGS frame to Armeria, which enlarges the connection window for each one. Netty
+            // still applies the later ones.
             super.onSettingsRead(ctx, values);
         }
     }

@@ -7,9 +7,9 @@ import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Error;
 
 /**
- * Tells an HTTP/2 client to start no more calls, without failing those that are on their way. The first GOAWAY admits every stream. The
- * second names the last one, once a ping has shown that the client has seen the first. Confined to the event loop, except for {@link
- * #isFinal}.
+ * Shuts an HTTP/2 connection down gracefully, without failing calls in flight. The first GOAWAY has the highest
+ * possible stream ID. The second has the actual last ID, and is sent once a ping has shown that the client has seen the
+ * first. Confined to the event loop, except for {@link #isFinal}.
  *
  * <p>Source: RFC 9113, section 6.8.
  */
@@ -23,7 +23,7 @@ final class GoAway {
     private boolean announced;
     private volatile boolean isFinal;
 
-    /** @param ctx of the HTTP/2 handler */
+    /** @param ctx the HTTP/2 handler's context */
     GoAway(ChannelHandlerContext ctx, Http2ConnectionHandler http2) {
         this.ctx = ctx;
         this.http2 = http2;
@@ -49,7 +49,7 @@ final class GoAway {
         }
     }
 
-    /** Names the last stream, so that the client may repeat later ones elsewhere. Idempotent. */
+    /** Sends the final GOAWAY with the last stream ID, so the client can retry later streams elsewhere. Idempotent. */
     void finish() {
         Http2Connection connection = http2.connection();
         int last = connection.remote().lastStreamCreated();

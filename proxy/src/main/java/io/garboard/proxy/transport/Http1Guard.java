@@ -20,22 +20,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps an HTTP/1.1 connection to what etcd lets it do, where the HTTP library allows more.
+ * Restricts an HTTP/1.1 connection where Armeria allows more than etcd does. Confined to the event loop.
  *
- * <p>The library begins every request that a client sends without waiting for answers, and keeps the answers until the
- * client takes them: one connection could fill the memory. Here it is closed when too many are unanswered.
+ * <p>Armeria starts every pipelined request, and buffers the responses until the client reads them, so one connection
+ * could exhaust memory. This handler closes a connection that has too many outstanding requests.
  *
- * <p>The library also lets a connection change to HTTP/2. A reverse proxy that passes on some paths alone, but with them
- * the header that asks for this, would so have opened a way to all of gRPC ("h2c smuggling"). Here nobody hears of that
- * header.
- *
- * <p>Confined to the connection's event loop.
+ * <p>Armeria also allows an upgrade to HTTP/2. A reverse proxy that forwards only some paths, but passes the Upgrade
+ * header, would thereby expose the whole gRPC API ("h2c smuggling"). This handler removes that header.
  */
 final class Http1Guard extends ChannelDuplexHandler {
 
     private static final Logger LOG = LoggerFactory.getLogger(Http1Guard.class);
 
-    /** Probes and browsers wait for each answer, or go a few requests ahead. */
+    /** The pipelining limit. Health probes and browsers pipeline only a few requests, if any. */
     private static final int MAX_UNANSWERED = 16;
 
     private final ConnectionGuard connection;
@@ -46,8 +43,8 @@ final class Http1Guard extends ChannelDuplexHandler {
     }
 
     /**
-     * A handler that adds a guard if HTTP/1.1 is spoken, and then goes. The HTTP library tells by the first bytes, or has
-     * agreed on the protocol in the TLS handshake, and then adds what reads it.
+     * Returns a handler that adds the guard if the connection uses HTTP/1.1, and then removes itself. Armeria adds its
+     * codec only after it has detected the protocol, from the first bytes or by ALPN.
      */
     static ChannelInboundHandlerAdapter installer(ConnectionGuard connection) {
         return new Installer(connection);
@@ -57,7 +54,7 @@ final class Http1Guard extends ChannelDuplexHandler {
 
         private final ConnectionGuard connection;
 
-        /** As many as the library looks at. */
+        /** The number of bytes that Armeria still needs to detect the protocol. */
         private int missingBytes = 4;
 
         private Installer(ConnectionGuard connection) {
@@ -74,10 +71,10 @@ final class Http1Guard extends ChannelDuplexHandler {
                 bytes.release();
                 return;
             }
-            // Both directions of HTTP/1.1 are one handler of the library's, and the only one of that kind.
+            // Armeria's HTTP/1.1 codec is the only CombinedChannelDuplexHandler in the pipeline.
             ChannelHandlerContext http1 = ctx.pipeline().context(CombinedChannelDuplexHandler.class);
             if (http1 != null) {
-                // An answer may go on for days, and there are no pings: only the system can tell if the client is gone.
+                // A response may stream for days, and HTTP/1.1 has no pings: only TCP keepalive detects a dead client.
                 ctx.channel().config().setOption(ChannelOption.SO_KEEPALIVE, true);
                 ctx.pipeline().addAfter(http1.name(), null, new Http1Guard(connection));
                 ctx.pipeline().addAfter(http1.name(), null, new JsonLineChunks());
@@ -107,11 +104,11 @@ final class Http1Guard extends ChannelDuplexHandler {
         }
     }
 
-    /** An answer that could not be written does not count: the connection is at its end. */
+    /** Counts a request as done once its response is written. A failed write does not count: the connection is lost. */
     @Override
     public void write(ChannelHandlerContext ctx, Object msg, ChannelPromise promise) throws Exception {
         if (msg instanceof HttpResponse response && connection.isStopping()) {
-            // HTTP/1.1's GOAWAY.
+            // "Connection: close" is HTTP/1.1's equivalent of GOAWAY.
             HttpUtil.setKeepAlive(response, false);
         }
         if (endsAnswer(msg)) {
@@ -120,7 +117,7 @@ final class Http1Guard extends ChannelDuplexHandler {
         super.write(ctx, msg, promise);
     }
 
-    /** Who goes in the middle of an answer is nothing to tell of, and the connection is closed anyway. */
+    /** Suppresses the error from a client that disconnects during a response. The connection is closed anyway. */
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
         if (!(cause instanceof ChannelOutputShutdownException)) {

@@ -18,32 +18,35 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The connections that are open on some listeners. There are never more than files may be open in the process, less those
- * that it needs for itself: where one more would be too many, those go that nobody would miss, first what has never asked
- * for anything. Thread-safe.
+ * Tracks the open connections of a group of listeners, and keeps them within the connection limit and the heap budget,
+ * so that the process keeps the file descriptors and memory that it needs. At the limit, idle connections are evicted,
+ * first those that never spoke HTTP. If none is idle, the new connection is refused. Thread-safe.
  */
 public final class OpenConnections {
 
     private static final Logger LOG = LoggerFactory.getLogger(OpenConnections.class);
 
-    /** Connections on their way out while the next come in. */
+    /** Headroom in Armeria's own connection limit, for evicted connections that are still closing. */
     private static final int LEAVING = 64;
 
-    /** Looking for those that may go takes a look at all: so several go together. */
+    /** Finding idle connections takes a full scan, so up to 1/16 of all connections are evicted at once. */
     private static final int EVICTED_PART = 16;
 
     private static final long POLL_MILLIS = 10;
 
-    /** Closing a socket that the client still writes to discards what the kernel has not sent. gRPC clients close first. */
+    /**
+     * How long a shutdown waits, after the last response, for clients to close first, as gRPC clients do. Closing a
+     * socket that the client still writes to discards the data that the kernel has not sent.
+     */
     private static final long LINGER_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** For a client to acknowledge GOAWAY. One that is frozen never does. */
+    /** How long a shutdown waits for clients to acknowledge GOAWAY. A frozen client never does. */
     private static final long ACKNOWLEDGE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private static final int FEW = 64;
     private static final int RESERVED_PER_SOURCE = 8;
 
-    /** Measured with mutual TLS and one watch stream. */
+    /** The heap used by one connection, measured with mutual TLS and one watch stream. */
     private static final long CONNECTION_BYTES = 15 << 10;
 
     private static final long STREAM_BYTES = 4 << 10;
@@ -54,10 +57,10 @@ public final class OpenConnections {
     private final BufferedBytes buffers;
     private final Set<ConnectionGuard> open = ConcurrentHashMap.newKeySet();
     private final Set<Channel> listeningSockets = ConcurrentHashMap.newKeySet();
-    /** Of the connections that have many. */
+    /** The approximate total of open streams. Connections with few streams do not report theirs. */
     private final AtomicInteger streams = new AtomicInteger();
 
-    // Since the last log line.
+    // The connections refused and evicted since the last log line.
     private final AtomicInteger refused = new AtomicInteger();
     private final AtomicInteger evicted = new AtomicInteger();
     private volatile int reachedLimit;
@@ -68,7 +71,7 @@ public final class OpenConnections {
     /** Guarded by this. */
     private long nextLogNanos = System.nanoTime();
 
-    /** For listeners with few connections. */
+    /** Creates an instance without a heap budget, for listeners with few connections. */
     public OpenConnections(ConnectionLimits limits) {
         this(limits, HeapBudget.unlimited());
     }
@@ -80,13 +83,16 @@ public final class OpenConnections {
         heap.charge(Part.CLIENTS, this::chargedBytes);
     }
 
-    /** Connections within an explicit limit may stop the keys from growing, but must leave room for watchers and updates. */
+    /**
+     * Returns the bytes to charge to the heap budget. With an explicit connection limit the charge for connections is
+     * capped, so that they may keep new keys from being created, but leave room for watchers and updates.
+     */
     private long chargedBytes() {
         long bytes = open.size() * CONNECTION_BYTES;
         return (limits.explicit() ? Math.min(bytes, heap.bytesLeftByKeys()) : bytes) + streams.get() * STREAM_BYTES;
     }
 
-    /** Has a server count its connections here; they are guarded by the rules. */
+    /** Makes the server register its connections with this object, and enforce {@code rules} on each. */
     public void configure(ServerBuilder server, ConnectionGuard.Rules rules) {
         ArmeriaPipeline armeria = new ArmeriaPipeline();
         server.maxNumConnections(limits.maxConnections() + LEAVING).childChannelPipelineCustomizer(pipeline -> {
@@ -100,7 +106,7 @@ public final class OpenConnections {
         var unused = socket.closeFuture().addListener(done -> listeningSockets.remove(socket));
     }
 
-    /** Exports the connections and their buffers. All of these gauges are 0 once the clients have left. */
+    /** Registers gauges for the connections and their buffers. All are 0 once the clients have disconnected. */
     public void register(MeterRegistry registry) {
         Gauge.builder("garboard_client_connections", open::size)
                 .description("Open connections to the client URLs.")
@@ -129,19 +135,22 @@ public final class OpenConnections {
         boolean mayMakeRoom = true;
         while (mayMakeRoom && isOverLimit() && !isReserved(connection)) {
             reachedLimit = Math.min(limits.maxConnections(), open.size() - 1);
-            // Again if others have taken the same ones out.
+            // This may take several rounds, if other event loops evict the same connections.
             mayMakeRoom = makeRoom(connection);
             logDrops();
         }
     }
 
-    /** Other clients' streams and watchers must not lock everybody out. */
+    /** A few connections are exempt from the heap budget, so that streams and watchers cannot lock out all clients. */
     private boolean isOverLimit() {
         return open.size() > limits.maxConnections()
                 || (!limits.explicit() && open.size() > FEW && !heap.admitsClient());
     }
 
-    /** The last of the heap is for hosts and ports with few connections, so that an operator can still get in. */
+    /**
+     * Returns whether the connection may use the heap's reserve. Only a host with few connections to that port may, so
+     * that an operator can still connect.
+     */
     private boolean isReserved(ConnectionGuard newest) {
         return open.size() <= limits.maxConnections()
                 && heap.admitsWatcher()
@@ -156,7 +165,7 @@ public final class OpenConnections {
         open.remove(connection);
     }
 
-    /** A connection as it was for a moment: it goes on while others are compared with it. */
+    /** A copy of a connection's sort keys, which could otherwise change during the sort. */
     private record Idle(ConnectionGuard connection, boolean established, long heardNanos) {
 
         static Idle of(ConnectionGuard connection) {
@@ -164,7 +173,7 @@ public final class OpenConnections {
         }
     }
 
-    /** Returns false if nobody may go but the newest, which does. */
+    /** Evicts idle connections. If there are none, closes {@code newest} and returns false. */
     private boolean makeRoom(ConnectionGuard newest) {
         List<Idle> idle = open.stream()
                 .filter(connection -> connection != newest && connection.isIdle())
@@ -189,7 +198,7 @@ public final class OpenConnections {
             return;
         }
         for (Idle one : idle) {
-            // At once, so that whoever comes next finds another one.
+            // Remove the connection before it has closed, so that the next eviction picks a different one.
             if (open.remove(one.connection)) {
                 evicted.incrementAndGet();
                 one.connection.closeIfIdle();
@@ -197,7 +206,7 @@ public final class OpenConnections {
         }
     }
 
-    /** It was to go, and has something to do after all. */
+    /** Re-adds a connection that was chosen for eviction, but has become busy since. */
     void keep(ConnectionGuard connection) {
         open.add(connection);
     }
@@ -206,19 +215,19 @@ public final class OpenConnections {
         streams.addAndGet(change);
     }
 
-    /** Whether all together have as many streams as there may be, and one with so many has its share of them. */
+    /** Returns whether the global stream limit is reached, and {@code ofOne} exceeds a connection's fair share. */
     boolean isTooManyStreams(int ofOne) {
         int max = heap.admitsClient() ? limits.allStreams() : Math.min(limits.allStreams(), streams.get());
         return streams.get() >= max && ofOne > max / Math.max(1, open.size());
     }
 
-    /** To be called about once a second, so that stalled clients give back the memory that others need. */
+    /** Reclaims memory from stalled clients if others need it. Call about once a second. */
     public void check() {
         open.forEach(ConnectionGuard::check);
         logDrops();
     }
 
-    /** Stops listening and sends GOAWAY. A reverse proxy repeats a write on another member only if its connection is refused. */
+    /** Stops listening and sends GOAWAY. A reverse proxy retries a write elsewhere only if it cannot connect. */
     public void goAway() {
         listeningSockets.forEach(socket -> socket.close().awaitUninterruptibly(1, TimeUnit.SECONDS));
         stoppingNanos = System.nanoTime();
@@ -237,12 +246,15 @@ public final class OpenConnections {
         open.forEach(ConnectionGuard::closeLater);
     }
 
-    /** After {@link #goAway}: waits until no call is on its way, and the responses have left. Returns false if the deadline came first. */
+    /**
+     * Waits, after {@link #goAway}, until no more calls can arrive and all responses are sent. Returns false if calls
+     * are still open at the deadline.
+     */
     public boolean awaitSent(long deadlineNanos) throws InterruptedException {
         Set<ConnectionGuard> wereSending = new HashSet<>();
         long sendingNanos = System.nanoTime();
         while (true) {
-            // Before the open calls are looked at, since each call precedes its client's acknowledgement.
+            // Read this before the open calls: each call arrives before its client acknowledges GOAWAY.
             boolean expectsCalls = System.nanoTime() - stoppingNanos < ACKNOWLEDGE_NANOS
                     && open.stream().anyMatch(ConnectionGuard::expectsCalls);
             List<ConnectionGuard> sending =
@@ -259,7 +271,7 @@ public final class OpenConnections {
         }
     }
 
-    /** At most once a second. */
+    /** Logs the numbers of refused and evicted connections, at most once a second. */
     private synchronized void logDrops() {
         long nowNanos = System.nanoTime();
         if (refused.get() + evicted.get() > 0 && nowNanos - nextLogNanos >= 0) {

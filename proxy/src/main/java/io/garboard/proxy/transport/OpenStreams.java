@@ -12,12 +12,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The streams of an HTTP/2 connection: whether there may be as many, what waits in them, and how they end together.
- * Confined to an event loop, but for {@link #isNone}.
+ * Tracks the streams of one HTTP/2 connection: checks the stream limits, counts unread bytes, and closes streams in
+ * batches. Confined to an event loop, except for {@link #isNone}.
  */
 final class OpenStreams extends Http2ConnectionAdapter {
 
-    /** Fewer are not worth counting, and never too many. */
+    /** The global stream count is updated in steps of this size. This many streams are exempt from the global limit. */
     private static final int FEW = 64;
 
     private static final int ENDED_A_TURN = 64;
@@ -27,12 +27,12 @@ final class OpenStreams extends Http2ConnectionAdapter {
     private final Http2Connection connection;
     private final int max;
     private final OpenConnections all;
-    /** What {@link #all} knows of. */
+    /** The stream count last reported to {@link #all}. */
     private int reported;
 
     private volatile boolean any;
 
-    /** @param ctx of the HTTP/2 handler */
+    /** @param ctx the HTTP/2 handler's context */
     OpenStreams(ChannelHandlerContext ctx, Http2ConnectionHandler http2, int max, OpenConnections all) {
         this.ctx = ctx;
         this.http2 = http2;
@@ -76,8 +76,8 @@ final class OpenStreams extends Http2ConnectionAdapter {
     }
 
     /**
-     * What has come for calls that do not want it yet, if it is much. The connection's own count has that of cancelled
-     * calls as well.
+     * Returns the received bytes that open streams have not consumed, or 0 if the connection's count is below
+     * {@code muchBytes}. That count is only an upper bound, because it includes cancelled streams.
      */
     long unreadBytes(long muchBytes) {
         Http2LocalFlowController flow = connection.local().flowController();
@@ -97,9 +97,9 @@ final class OpenStreams extends Http2ConnectionAdapter {
     }
 
     /**
-     * Ends some of them, as if the client had cancelled them.
+     * Closes a batch of streams, as if the client had cancelled them.
      *
-     * @return whether that was the last of them
+     * @return true if no stream was left to close
      */
     boolean endSome() throws Http2Exception {
         List<Http2Stream> streams = new ArrayList<>(ENDED_A_TURN);
@@ -113,7 +113,7 @@ final class OpenStreams extends Http2ConnectionAdapter {
         return streams.isEmpty();
     }
 
-    /** Frees what waits to be sent at once, whether or not the client reads. etcd's client resumes a watch after this error. */
+    /** Resets the stream, and frees its unsent data at once. etcd's client resumes a watch after this error code. */
     void reset(Http2Stream stream) {
         var unused = http2.resetStream(ctx, stream.id(), Http2Error.INTERNAL_ERROR.code(), ctx.newPromise());
         try {

@@ -8,20 +8,19 @@ import java.util.Deque;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Hands on what comes in on one connection, as much of it at a time as is fair to the others of the event loop. What has to
- * wait is kept here, which is no more than two reads of the socket: nothing is read from it meanwhile. Confined to the
- * event loop.
+ * Passes a connection's inbound bytes on in bounded portions, to be fair to the event loop's other connections. The
+ * rest, at most two socket reads, is buffered while reading is paused. Confined to the event loop.
  */
 final class PacedReader {
 
-    /** Between the turns of who is far ahead of the server: so it is read some hundred requests a second. */
+    /** The delay between reads of a backlogged connection, which limits it to several hundred requests a second. */
     private static final long AHEAD_TURN_MILLIS = 10;
 
     private final Channel channel;
     private final ClientConnection client;
     private final Turns turns;
     private final StreamPace pace = new StreamPace();
-    /** What waits for the connection's next turn. */
+    /** The received bytes that have not been passed down the pipeline yet. */
     private final Deque<ByteBuf> unread = new ArrayDeque<>(2);
 
     private boolean closed;
@@ -32,7 +31,7 @@ final class PacedReader {
         this.turns = turns;
     }
 
-    /** Takes over {@code bytes}. */
+    /** Takes ownership of {@code bytes}. */
     void read(ChannelHandlerContext ctx, ByteBuf bytes) {
         if (!unread.isEmpty()) {
             unread.add(bytes);
@@ -46,7 +45,7 @@ final class PacedReader {
         }
     }
 
-    /** How many requests may be read without waiting for a turn. */
+    /** Returns how many requests may be read before yielding to other connections. */
     private int requestsAtOnce() {
         if (client.isBacklogged()) {
             return 0;
@@ -54,7 +53,7 @@ final class PacedReader {
         return turns.isAnyWaiting() ? StreamPace.FEW_REQUESTS : StreamPace.REQUESTS_A_TURN;
     }
 
-    /** Hands on what may be read in this turn; returns false if that is not all, and keeps the rest for the next. */
+    /** Passes on as many bytes as this turn allows. If some remain, buffers them and returns false. */
     private boolean readTurn(ChannelHandlerContext ctx, ByteBuf bytes) {
         int allowed = pace.allowed(bytes);
         if (allowed == bytes.readableBytes()) {
@@ -87,9 +86,7 @@ final class PacedReader {
         }
     }
 
-    /**
-     * Who is ahead is read slowly, and not left alone: it may cancel something, or open a window.
-     */
+    /** Schedules the next read. A backlogged client is only slowed, since it may send a cancel or a window update. */
     private void readLater(ChannelHandlerContext ctx) {
         if (client.isBacklogged()) {
             var unused = channel.eventLoop().schedule(() -> readOn(ctx), AHEAD_TURN_MILLIS, TimeUnit.MILLISECONDS);
@@ -98,12 +95,12 @@ final class PacedReader {
         }
     }
 
-    /** Whether the client's bytes wait here, and the socket is not read. */
+    /** Returns whether reading from the socket is paused because received bytes are still buffered. */
     boolean isHoldingBack() {
         return !unread.isEmpty();
     }
 
-    /** What waits is not handed on any more. Idempotent. */
+    /** Discards the buffered bytes. Idempotent. */
     void close() {
         closed = true;
         unread.forEach(ByteBuf::release);

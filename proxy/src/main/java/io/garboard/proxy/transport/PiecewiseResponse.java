@@ -7,8 +7,8 @@ import com.linecorp.armeria.common.HttpResponseWriter;
 import com.linecorp.armeria.common.ResponseHeaders;
 
 /**
- * An answer that is made piece by piece, and tells when there is room for the next one. Headers go with the first
- * piece, or with the end. Confined to the connection's event loop.
+ * An HTTP response that is written in chunks, and signals when it is ready for the next one. The caller sends the
+ * headers with the first chunk, or at the end. Confined to the connection's event loop.
  */
 public final class PiecewiseResponse {
 
@@ -16,12 +16,12 @@ public final class PiecewiseResponse {
     private final ClientConnection connection;
     private final Runnable pieceLeft;
 
-    /** Pieces that were written and have not left. */
+    /** The number of written chunks that Armeria has not consumed yet. */
     private int leaving;
 
     private boolean begun;
 
-    /** @param pieceLeft called whenever a piece has left */
+    /** @param pieceLeft called whenever Armeria has consumed a chunk */
     public PiecewiseResponse(ClientConnection connection, Runnable pieceLeft) {
         this.connection = connection;
         this.pieceLeft = pieceLeft;
@@ -31,7 +31,7 @@ public final class PiecewiseResponse {
         return http;
     }
 
-    /** Whether all pieces have left. */
+    /** Returns whether Armeria has consumed all chunks written so far. */
     public boolean isReady() {
         return leaving == 0;
     }
@@ -48,11 +48,10 @@ public final class PiecewiseResponse {
     }
 
     /**
-     * Takes over {@code piece}.
+     * Sends a chunk, and takes ownership of it.
      *
-     * <p>The connection counts a piece itself once it is in its queue, but that is only when the headers before it have
-     * gone out. Until then thousands of streams could each be given one; so it is counted here for as long as it takes
-     * to leave.
+     * <p>The chunk is charged to the connection until Armeria has consumed it. The flow controller counts it only after
+     * the headers have been sent, and until then thousands of streams could each hold an uncounted chunk.
      */
     public void send(HttpData piece) {
         int sizeBytes = piece.length();
@@ -70,7 +69,7 @@ public final class PiecewiseResponse {
         }
     }
 
-    /** Ends it with headers, or with what follows the pieces. */
+    /** Ends the response with {@code last}, such as the trailers, or the headers of a response without a body. */
     public void end(HttpObject last) {
         var unused = http.tryWrite(last);
         end();
@@ -80,7 +79,7 @@ public final class PiecewiseResponse {
         http.close();
     }
 
-    /** In place of {@link #end}: there is nobody to be told. */
+    /** Aborts the response. Use instead of {@link #end} when the client is gone. */
     public void abort(Throwable cause) {
         http.abort(cause);
     }

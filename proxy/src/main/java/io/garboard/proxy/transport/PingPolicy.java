@@ -3,21 +3,21 @@ package io.garboard.proxy.transport;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Tells a client that keeps a connection alive from one that floods it. A ping that comes too soon after the last is a
- * strike; data sent in between forgives all. Confined to an event loop.
+ * Detects ping floods. A ping that comes too soon after the previous one is a strike, and the third strike is a
+ * violation. Sending data to the client resets the strikes. Confined to an event loop.
  *
  * <p>Source: gRPC's keepalive rules (proposal A8), as grpc-go enforces them for etcd.
  */
 public final class PingPolicy {
 
     /**
-     * How long to wait from one ping to the next.
+     * The minimum interval between two pings.
      *
-     * @param idleMillis while no stream is open
+     * @param idleMillis the minimum interval while no stream is open
      */
     public record Pace(long millis, long idleMillis) {
 
-        /** For clients: without an open stream, two hours. */
+        /** Returns the intervals for clients, which may ping only every two hours while no stream is open. */
         public static Pace ofClients(long minTimeMillis) {
             return new Pace(minTimeMillis, TimeUnit.HOURS.toMillis(2));
         }
@@ -41,7 +41,7 @@ public final class PingPolicy {
         sentData = true;
     }
 
-    /** Takes note of a ping; true if the client has gone too far. */
+    /** Records a ping, and returns whether the client has pinged too often. */
     boolean isTooMany(long nowNanos, boolean streamsOpen) {
         boolean first = !pinged;
         long sinceLast = nowNanos - lastPingNanos;

@@ -12,22 +12,22 @@ import java.util.function.LongSupplier;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
-/** Remembers why connections keep being turned away. A few in a row say nothing. Thread-safe. */
+/** Tracks why client connections are persistently rejected. Short bursts are not reported. Thread-safe. */
 public final class Rejections {
 
     public enum Kind {
-        /** The client's certificate is from a trusted CA, but it or the CA has expired. */
+        /** The client's certificate is from a trusted CA, but its chain has expired or is not valid yet. */
         EXPIRED,
-        /** Any other failed TLS handshake, which a port scanner causes too. */
+        /** A TLS handshake failed for a reason other than expiry. Port scanners cause this too. */
         HANDSHAKE,
-        /** The limit on connections. */
+        /** The connection limit was reached. */
         LIMIT
     }
 
     private static final int COUNT_MIN = 3;
     private static final long LASTING_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    /** A gRPC client waits ever longer between its attempts. */
+    /** A series of rejections ends after this long without one. The value allows for gRPC's reconnect backoff. */
     private static final long GAP_NANOS = TimeUnit.SECONDS.toNanos(45);
 
     private record Series(long firstNanos, long lastNanos, long count, String lastError) {}
@@ -39,7 +39,7 @@ public final class Rejections {
         this.nanoClock = nanoClock;
     }
 
-    /** What is no TLS at all, or is broken off as by a TCP probe, does not count. */
+    /** Records a failed TLS handshake. Ignores non-TLS traffic, timeouts and disconnects, such as by TCP probes. */
     void handshakeFailed(@Nullable SocketAddress client, Throwable failure) {
         if (!(failure instanceof SSLException)
                 || failure instanceof NotSslRecordException
@@ -64,7 +64,7 @@ public final class Rejections {
                         : new Series(before.firstNanos, nowNanos, before.count + 1, error));
     }
 
-    /** The last error of each kind that goes on. */
+    /** Returns the latest error for each kind of rejection that is persistent and still occurring. */
     public synchronized Map<Kind, String> lasting() {
         Map<Kind, String> errors = new EnumMap<>(Kind.class);
         series.forEach((kind, seen) -> {

@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Pings a client of which nothing has been heard for long, and closes the connection if it stays silent: a peer that is
- * gone without a word would hold its watches forever. Confined to an event loop.
+ * Pings a client that has been silent for the keepalive interval, and closes the connection if it stays silent. A dead
+ * client would otherwise hold its watches forever. Confined to an event loop.
  */
 final class SilenceMonitor {
 

@@ -15,7 +15,7 @@ import jdk.net.ExtendedSocketOptions;
 /** TCP options of listeners and accepted connections, for the native transport and the JDK's. */
 public final class SocketOptions {
 
-    /** etcd's period. */
+    /** Matches etcd's TCP keepalive period. */
     private static final int KEEPALIVE_SECONDS = 30;
 
     private SocketOptions() {}
@@ -29,7 +29,7 @@ public final class SocketOptions {
                 true);
     }
 
-    /** Set per connection, because as a server option it would log a warning for each one on a Unix socket. */
+    /** Enables TCP keepalive on one connection. A server option would log a warning per Unix socket connection. */
     static void keepAlive(Channel channel) {
         if (!(channel instanceof SocketChannel)) {
             return;

@@ -18,10 +18,10 @@ final class StallMonitor {
 
     private static final Logger LOG = LoggerFactory.getLogger(StallMonitor.class);
 
-    /** A client that moves less between two checks, while it owes more, is stalled. */
+    /** A client with data outstanding is stalled if it transfers fewer bytes than this between two checks. */
     static final int STALLED_BYTES = 64 << 10;
 
-    // The first check only finds that something is owed, so these stand for two and seven whole seconds.
+    // Checks run every second, and the first only notices pending data, so these mean two and seven full seconds.
     private static final int CHECKS_TO_RESET = 3;
     private static final int CHECKS_TO_CLOSE = 8;
 
@@ -50,7 +50,7 @@ final class StallMonitor {
         this.close = close;
     }
 
-    /** The client speaks HTTP/2. */
+    /** Starts monitoring individual streams. Called once the connection is known to use HTTP/2. */
     void watch(OpenStreams open, ForgivingFlowController flow) {
         streams = open;
         responses = flow;
@@ -64,9 +64,9 @@ final class StallMonitor {
         receivedBytes += bytes;
     }
 
-    /** Called about once a second. Time in which this side did not read is not counted against the client. */
+    /** Call about once a second. Time in which the server has paused reading does not count against the client. */
     void check(long nowNanos, boolean stopping) {
-        // Checks pile up behind a blocked event loop.
+        // Skip the checks that piled up while the event loop was blocked.
         if (nowNanos - checkedNanos < CHECK_NANOS_MIN) {
             return;
         }
@@ -77,7 +77,7 @@ final class StallMonitor {
             unfinishedChecks = receivedBytes < STALLED_BYTES && client.owesRequests() ? unfinishedChecks + 1 : 0;
             relieve(stopping);
         }
-        // Afterwards, since what a reset discards counts as sent.
+        // Clear the counters last, because the bytes that a stream reset discards count as sent.
         sentBytes = 0;
         receivedBytes = 0;
     }
@@ -114,7 +114,7 @@ final class StallMonitor {
             return 0;
         }
         responses.countBlocked();
-        // A slow reader may refill its window only every few seconds. A watch gets as long as its connection.
+        // Paused streams and watches get the longer timeout: a slow reader may take seconds to refill its window.
         Map<Http2Stream, Long> paused = responses.blockedFor(CHECKS_TO_CLOSE);
         int ended = 0;
         if (all.isFullOfResponses()) {

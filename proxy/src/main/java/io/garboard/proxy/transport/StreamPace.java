@@ -4,20 +4,20 @@ import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Tells how much of what has come on an HTTP/2 connection may be read before the other connections of the event loop get
- * their turn. A read may hold thousands of requests of some bytes each. Confined to the event loop.
+ * Decides how many received bytes of an HTTP/2 connection may be processed before the event loop's other connections
+ * get a turn. One socket read may hold thousands of tiny requests. Confined to the event loop.
  *
- * <p>It follows the frames: 3 bytes of length, 1 of type, 5 more, and the payload. What does not begin with HTTP/2's
- * preface is read as it comes.
+ * <p>Requests are counted by parsing the frame headers: 3 bytes of length, 1 of type, and 5 more before the payload. A
+ * connection that does not begin with the HTTP/2 preface is not limited.
  *
  * <p>Source: RFC 9113, sections 3.4 and 4.1.
  */
 final class StreamPace {
 
-    /** Of a small write each takes some 20 µs. */
+    /** How many requests a connection may start before it yields. A small write request takes about 20 µs. */
     static final int REQUESTS_A_TURN = 64;
 
-    /** Where others wait for their turn, and for whoever is ahead of what it will be given. */
+    /** The reduced number of requests per turn, used while other connections wait or this one is backlogged. */
     static final int FEW_REQUESTS = 8;
 
     private static final byte[] PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
@@ -27,19 +27,19 @@ final class StreamPace {
 
     private int prefaceSeen;
     private boolean isOther;
-    /** Of the current frame: how much of its header was seen, what it says, and how much of the payload is to come. */
+    /** The number of bytes of the current frame's header that have been parsed. */
     private int headerSeen;
 
     private int length;
     private int payloadLeft;
-    /** That may still be read in this turn. */
+    /** The number of requests that may still be read before yielding to other connections. */
     private int requestsLeft = REQUESTS_A_TURN;
 
     void nextTurn(int mostRequests) {
         requestsLeft = mostRequests;
     }
 
-    /** How many of these bytes may be read now. They count as read. */
+    /** Returns how many of the readable bytes may be processed now. Those bytes must not be passed in again. */
     int allowed(ByteBuf bytes) {
         int start = bytes.readerIndex();
         int end = bytes.writerIndex();

@@ -5,12 +5,12 @@ import io.garboard.proxy.Keepalive;
 import io.garboard.proxy.RequestLimits;
 import java.time.Duration;
 
-/** The settings of every listener's connections. */
+/** Configures the HTTP/2 windows, limits and keepalive of client connections. */
 public final class TransportSettings {
 
     /**
-     * Far larger than a stream's, so that many slow streams do not stop a connection, and because the library does not give back
-     * what arrives for a cancelled stream.
+     * Far larger than a stream's window, so that many slow streams do not block a connection, and because Armeria does
+     * not return the flow-control credit for data that arrives on a cancelled stream.
      */
     private static final int CONNECTION_WINDOW_BYTES = 1 << 26;
 
@@ -30,8 +30,8 @@ public final class TransportSettings {
     }
 
     /**
-     * Applies the settings. The library's limit on resets is off: it ends a connection with all its streams after a few
-     * hundred cancelled calls. {@link ClientConnection} bounds what they cost instead.
+     * Applies the settings. Armeria's limit on RST_STREAM frames is disabled, because it closes the whole connection
+     * after a few hundred cancelled calls. {@link ClientConnection} bounds their cost instead.
      */
     public void configure(ServerBuilder server) {
         server.maxRequestLength(0)

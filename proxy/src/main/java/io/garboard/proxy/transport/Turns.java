@@ -7,15 +7,15 @@ import java.util.Deque;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What connections of an event loop have to do that takes long, in pieces of some milliseconds at most: a little of it, and
- * then the loop looks at all its connections again. So a client that asks for little does not wait for those who ask for
- * much, however many they are. Confined to the event loop.
+ * Time-slices the expensive work of an event loop's connections. Each task takes a few milliseconds at most, and the
+ * loop polls for I/O between slices. A light client therefore does not wait for heavy ones, however many there are.
+ * Confined to the event loop.
  */
 final class Turns {
 
     private static final FastThreadLocal<Turns> OF_EVENT_LOOP = new FastThreadLocal<>();
 
-    /** After so long no other piece is begun. */
+    /** The length of a time slice. Once it has passed, the remaining tasks wait for the next slice. */
     private static final long TURN_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     private final EventLoop eventLoop;
@@ -26,7 +26,7 @@ final class Turns {
         this.eventLoop = eventLoop;
     }
 
-    /** To be asked for by the event loop itself. */
+    /** Returns the event loop's instance. Call on that event loop. */
     static Turns of(EventLoop eventLoop) {
         if (!eventLoop.inEventLoop()) {
             throw new IllegalStateException("asked by another thread: " + Thread.currentThread());
@@ -48,15 +48,15 @@ final class Turns {
         schedule();
     }
 
-    /** Before all others, for what gives back what they need. */
+    /** Queues a task ahead of all others. Use for tasks that free resources. */
     void addFirst(Runnable piece) {
         waiting.addFirst(piece);
         schedule();
     }
 
     /**
-     * The task is scheduled. One that is merely executed would come before any look at the connections: the loop goes on
-     * with tasks that lead to others.
+     * Schedules the next slice with a zero delay. With {@code execute}, the slice would run before the next I/O poll,
+     * because the loop also drains the tasks that other tasks submit.
      */
     private void schedule() {
         if (!scheduled) {

@@ -9,21 +9,25 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One connection's large requests. Each waits, by HTTP/2 flow control, until there is memory for all of it, so half-received requests
- * never wait for each other. It keeps that memory until the member has responded. Confined to the event loop.
+ * Admits one connection's large requests ("uploads"). HTTP/2 flow control holds each back until memory is reserved for
+ * its full size, so partly received requests cannot deadlock. The reservation lasts until the member has responded.
+ * Confined to the event loop.
  */
 public final class Uploads {
 
-    /** A larger request is an upload. It is also what one is charged while it waits, although its window may hold twice as much. */
+    /**
+     * A request above this size must reserve memory before it is received. While waiting, it is charged this amount,
+     * although its flow-control window may hold twice as much.
+     */
     public static final int SMALL_BYTES = 65_535;
 
-    /** What a stream may send unasked. A larger request takes a second round trip. */
+    /** The initial flow-control window of a stream. A larger request takes a second round trip. */
     public static final int WINDOW_BYTES = 128 << 10;
 
-    /** A sender that fills its window in this time needs about a second for the largest request. */
+    /** A sender that fills its window in this time counts as fast: its largest request takes about a second. */
     private static final long FAST_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    /** Below what {@link CallQueue} runs at once, so that small requests do not queue behind these. */
+    /** Below the byte limit of {@link CallQueue}, so that small requests do not queue behind large ones. */
     private static final long ADMITTED_BYTES_MAX = 12 << 20;
 
     private final ClientConnection connection;
@@ -36,7 +40,7 @@ public final class Uploads {
     private long admittedBytes;
     private long admissionsSeen;
 
-    /** Whether one of those that wait has filled its window quickly. Later ones share the link with it. */
+    /** Whether one waiting request has filled its window quickly, which marks the whole connection as fast. */
     private boolean fast;
 
     Uploads(ClientConnection connection, BufferedBytes all, long connectionBytes) {
@@ -46,24 +50,23 @@ public final class Uploads {
         this.waitingMax = Math.max(1, 2 * (connectionBytes / SMALL_BYTES));
     }
 
-    /** The call of an upload. */
+    /** Callbacks to the call that is receiving a large request. */
     public interface Sender {
-        /** The rest of the request may come. */
+        /** Called when memory is reserved, so the rest of the request may be read. */
         void admitted();
 
-        /** The call must end. Its request has not been looked at. */
+        /** Called when the call must end to free memory. Its request has not been executed. */
         void evicted();
     }
 
-    /** One request. */
     final class Upload {
         private final int sizeBytes;
         private final Sender sender;
 
-        /** Null unless it is admitted. */
+        /** The budget in which this request holds its reservation; null unless the request is admitted. */
         private @Nullable Reservations memory;
 
-        /** Whether all of it came while it waited, so that it cannot stall. */
+        /** Whether the whole request arrived while it was waiting for memory, so that it cannot stall. */
         private boolean whole;
 
         Upload(int sizeBytes, Sender sender) {
@@ -71,7 +74,7 @@ public final class Uploads {
             this.sender = sender;
         }
 
-        /** It may be admitted at once. False if too many wait. */
+        /** Queues the request for memory, which may be granted at once. Returns false if too many are waiting. */
         boolean enqueue() {
             if (waiting.size() >= waitingMax) {
                 return false;
@@ -81,7 +84,7 @@ public final class Uploads {
             return true;
         }
 
-        /** While it waits: so much of it has come in so long. */
+        /** Records that {@code bytes} of the request have arrived in {@code nanos}, while it waits for memory. */
         void received(long bytes, long nanos) {
             whole = bytes >= sizeBytes;
             boolean filledQuickly = bytes >= Math.min(sizeBytes, WINDOW_BYTES) && nanos <= FAST_NANOS;
@@ -95,7 +98,7 @@ public final class Uploads {
             arriving.remove(this);
         }
 
-        /** Idempotent. */
+        /** Releases the request's reservation, or its place in the queue. Idempotent. */
         void end() {
             if (memory != null) {
                 arriving.remove(this);
@@ -105,7 +108,7 @@ public final class Uploads {
             } else if (!waiting.remove(this)) {
                 return;
             }
-            // Not from within: a call that is being ended must not start others.
+            // Deferred, because ending one call must not start others reentrantly.
             connection.advanceLater();
             if (waiting.isEmpty()) {
                 fast = false;
@@ -119,7 +122,7 @@ public final class Uploads {
         return !waiting.isEmpty();
     }
 
-    /** Whether the client owes the rest of an admitted request. */
+    /** Returns whether any admitted request is not fully received yet. */
     boolean isAnyArriving() {
         return !arriving.isEmpty();
     }
@@ -129,8 +132,8 @@ public final class Uploads {
     }
 
     /**
-     * Whether this client owes the rest of a request, and others have waited for memory in vain since the last call. While they take
-     * turns with the rest of the memory, a slow client does no harm.
+     * Returns whether this client is still sending an admitted request, while other connections wait for memory and
+     * none has received any since the previous call. As long as the others make progress, a slow client does no harm.
      */
     boolean keepsOthersWaiting() {
         long before = admissionsSeen;
@@ -138,7 +141,7 @@ public final class Uploads {
         return admissionsSeen == before && isAnyArriving() && all.uploads.keepsOthersWaiting(connection);
     }
 
-    /** Ends the calls whose requests have not reached the member, and returns how many. Those that wait would only stall in turn. */
+    /** Ends the partly received calls, and the queued ones, which would stall next. Returns how many were ended. */
     int evict() {
         List<Upload> evicted = new ArrayList<>(waiting);
         evicted.addAll(arriving);
@@ -172,7 +175,7 @@ public final class Uploads {
             return all.uploads;
         }
         if (!mayPass) {
-            // A cancelled request may have left this connection in that queue, where it would block the others.
+            // A cancelled request may have left this connection in the fast queue, where it would block others.
             all.fastUploads.leave(connection);
             return null;
         }

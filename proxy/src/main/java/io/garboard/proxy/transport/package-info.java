@@ -1,4 +1,4 @@
-/** How connections behave: HTTP/2's windows and limits, pings, and what one misbehaving client may cost the others. */
+/** Connection management: HTTP/2 flow control, limits, pings, and the isolation of misbehaving clients. */
 @NullMarked
 package io.garboard.proxy.transport;
 
