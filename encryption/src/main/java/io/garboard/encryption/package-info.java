@@ -1,10 +1,10 @@
 /**
- * Envelope encryption of values.
+ * Envelope encryption of values. ADR 0011 describes the formats.
  *
- * <p>Starting points: {@link io.garboard.encryption.keyring.Keyring} is what is replicated,
- * {@link io.garboard.encryption.keyring.UnwrappedKeyring} the same with its seeds unwrapped, and
- * {@link io.garboard.encryption.cipher.ValueCipher} what turns a value into a ciphertext and back. {@link
- * io.garboard.encryption.member.MemberEncryption} puts encryption around a running member. Formats are in docs/adr/0011.
+ * <p>Starting points: {@link io.garboard.encryption.keyring.Keyring} holds the replicated, wrapped data keys, and
+ * {@link io.garboard.encryption.keyring.UnwrappedKeyring} the unwrapped ones.
+ * {@link io.garboard.encryption.cipher.ValueCipher} encrypts and decrypts values.
+ * {@link io.garboard.encryption.member.MemberEncryption} adds encryption to a running member.
  */
 @NullMarked
 package io.garboard.encryption;

@@ -11,9 +11,8 @@ import javax.crypto.spec.GCMParameterSpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wraps secrets with an AES key: {@code version (1 byte: 1) | nonce (12, random) | ciphertext | tag (16)}, the context
- * being the associated data. The nonce is random, so one key may wrap some 4 billion secrets; a keyring has a few. Used by
- * any number of threads.
+ * Wraps secrets with AES-GCM, as {@code version (1 byte: 1) | nonce (12, random) | ciphertext | tag (16)}. The context
+ * is the associated data. Random nonces limit a key to about 4 billion wraps; a keyring needs only a few. Thread-safe.
  */
 public final class AesGcmWrapping {
 
@@ -25,13 +24,12 @@ public final class AesGcmWrapping {
     private final SecureRandom random;
     private final @Nullable Provider provider;
 
-    /** Wrapping by {@code provider}, which a key in a token needs, or by whichever Java prefers. */
+    /** Uses {@code provider}, as a key in a PKCS #11 token requires, or the JVM's preferred provider if it is null. */
     public AesGcmWrapping(SecureRandom random, @Nullable Provider provider) {
         this.random = random;
         this.provider = provider;
     }
 
-    /** Wraps {@code secret}. */
     public byte[] wrap(Key key, byte[] secret, byte[] context) throws GeneralSecurityException {
         byte[] wrapped = new byte[HEAD_BYTES + secret.length + TAG_BYTES];
         byte[] nonce = new byte[NONCE_BYTES];
@@ -43,9 +41,9 @@ public final class AesGcmWrapping {
     }
 
     /**
-     * Unwraps what {@link #wrap} wrapped: a fresh array for the caller to wipe.
+     * Reverses {@link #wrap}. Returns a new array, which the caller must wipe.
      *
-     * @throws AEADBadTagException if key, bytes or context are not those
+     * @throws AEADBadTagException if the key or the context is wrong, or the bytes are corrupt
      */
     public byte[] unwrap(Key key, byte[] wrapped, byte[] context) throws GeneralSecurityException {
         if (wrapped.length <= HEAD_BYTES + TAG_BYTES || wrapped[0] != VERSION) {

@@ -6,10 +6,7 @@ import java.io.Serial;
 import java.util.Arrays;
 import javax.crypto.SecretKey;
 
-/**
- * A key whose bytes can be filled, used and wiped again and again: {@code SecretKeySpec} keeps a copy that nobody can
- * reach. Confined to one thread.
- */
+/** A reusable key whose bytes can be wiped, unlike the copy in a {@code SecretKeySpec}. Confined to one thread. */
 public final class WipeableKey implements SecretKey {
 
     @Serial
@@ -18,18 +15,17 @@ public final class WipeableKey implements SecretKey {
     private final String algorithm;
     private final transient byte[] bytes;
 
-    /** A key of so many bytes, all zero. */
+    /** Creates an all-zero key. */
     public WipeableKey(String algorithm, int sizeBytes) {
         this.algorithm = algorithm;
         this.bytes = new byte[sizeBytes];
     }
 
-    /** The bytes themselves, to be filled. */
+    /** Returns the backing array, for the caller to fill. */
     public byte[] bytes() {
         return bytes;
     }
 
-    /** Overwrites the bytes. */
     public void wipe() {
         Arrays.fill(bytes, (byte) 0);
     }

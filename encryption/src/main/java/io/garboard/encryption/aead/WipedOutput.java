@@ -10,7 +10,7 @@ public final class WipedOutput extends ByteArrayOutputStream {
         super(capacityBytes);
     }
 
-    /** The content, for the caller to wipe. Wipes the buffer. */
+    /** Wipes the buffer, and returns a copy of its former contents, which the caller must wipe. */
     public byte[] takeAll() {
         byte[] all = toByteArray();
         Arrays.fill(buf, (byte) 0);

@@ -1,4 +1,4 @@
-/** Keys that can be wiped, and wrapping with an AES key, for the key services that have one at hand. */
+/** Wipeable keys and buffers, and AES-GCM key wrapping for key services that use an AES key directly. */
 @NullMarked
 package io.garboard.encryption.aead;
 

@@ -13,9 +13,10 @@ import javax.crypto.spec.GCMParameterSpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The JCA objects and key buffers that one thread uses for one value after the other, since making them costs more than
- * using them. The seed stays in the Mac until {@link #dropSeed}. The keys of the last salts stay, as they do in the ciphers of
- * every provider, and go when another one takes the place, or {@link #dropSeed} finds the seed wiped. Confined to one thread.
+ * The JCA objects and key buffers that one thread reuses across values, since creating them costs more than using them.
+ * The seed (the data key) stays in the Mac until {@link #dropSeed}. Keys derived for recent salts stay cached, as they
+ * do inside any provider's cipher, until they are evicted or {@link #dropSeed} finds their seed wiped. Confined to one
+ * thread.
  */
 final class CipherWorkspace {
 
@@ -25,24 +26,24 @@ final class CipherWorkspace {
     private static final String MAC = "HmacSHA256";
     private static final String AES_GCM = "AES/GCM/NoPadding";
 
-    /** Stored values have the salts of all members, and a new one since each start: a list may have some of them in turn. */
+    /** The size of the derived-key cache. Salts differ by member and restart, so one range read meets several. */
     private static final int KEYS = 16;
 
-    /** An array for longer keys than this is not kept. */
+    /** The maximum size of an associated-data buffer that is kept for reuse. */
     private static final int AAD_KEPT_BYTES = 4096;
 
     private final Mac mac;
     private final @Nullable Provider provider;
-    /** By the last bits of the salt. */
+    /** The cached derived keys, indexed by the low bits of the salt. */
     private final @Nullable SaltedKey[] keys = new SaltedKey[KEYS];
 
     private final byte[] info = new byte[LABEL.length + EncryptedValue.SALT_BYTES + 1];
     private byte[] aad = new byte[256];
 
-    /** The seed that the Mac has. */
+    /** The seed that {@link #mac} is currently keyed with, or null. */
     private @Nullable Seed seedInMac;
 
-    /** Workspaces of {@code provider}, or of whichever Java prefers. */
+    /** Uses {@code provider}, or the JVM's preferred provider if it is null. */
     CipherWorkspace(@Nullable Provider provider) {
         this.provider = provider;
         try {
@@ -59,7 +60,7 @@ final class CipherWorkspace {
         return provider == null ? Cipher.getInstance(AES_GCM) : Cipher.getInstance(AES_GCM, provider);
     }
 
-    /** A key with a cipher of its own, which sets up for it once. */
+    /** A key derived from a seed and a salt. It has its own cipher, so the key schedule is computed only once. */
     private static final class SaltedKey {
         private final Cipher cipher;
         private WipeableKey key = newKey();
@@ -70,7 +71,7 @@ final class CipherWorkspace {
             this.cipher = cipher;
         }
 
-        @SuppressWarnings("ReferenceEquality") // the very seed, which only it knows to be wiped
+        @SuppressWarnings("ReferenceEquality") // each Seed instance has its own wiped state
         boolean isFor(Seed wanted, byte[] record, int saltOffset) {
             return seed == wanted
                     && !wanted.isWiped()
@@ -83,14 +84,14 @@ final class CipherWorkspace {
             key = newKey();
         }
 
-        /** Some providers take a key that is the same object for the same key. */
+        /** Each derived key needs a new object, because some providers cache keys by object identity. */
         private static WipeableKey newKey() {
             return new WipeableKey("AES", KEY_BYTES);
         }
     }
 
     /**
-     * Encrypts or decrypts one value with the key of its salt. The Mac has the seed afterwards: see {@link #dropSeed}.
+     * Encrypts or decrypts one value with the key derived from its salt. Call {@link #dropSeed} after the last value.
      *
      * @param mode {@link Cipher#ENCRYPT_MODE} or {@link Cipher#DECRYPT_MODE}
      * @param record holds the header (with salt and nonce) at {@code recordOffset}
@@ -118,7 +119,7 @@ final class CipherWorkspace {
         }
     }
 
-    /** The key of a salt; null if the seed has been wiped. */
+    /** Returns the key for the salt, deriving it unless it is cached. Returns null if the seed has been wiped. */
     private @Nullable SaltedKey keyOf(Seed seed, byte[] record, int saltOffset) throws GeneralSecurityException {
         int place = record[saltOffset + EncryptedValue.SALT_BYTES - 1] & (KEYS - 1);
         SaltedKey known = keys[place];
@@ -139,7 +140,7 @@ final class CipherWorkspace {
         return known;
     }
 
-    /** The header up to the salt and then the key, in one piece, which costs the cipher less than two. */
+    /** Authenticates the header up to the salt, followed by the etcd key. One call is cheaper than two. */
     private void updateAad(Cipher cipher, byte[] record, int recordOffset, Range key) {
         int length = EncryptedValue.SALT_OFFSET + key.length;
         byte[] joined = aad;
@@ -159,8 +160,8 @@ final class CipherWorkspace {
         mac.doFinal(target.key.bytes(), 0);
     }
 
-    /** Has the Mac keyed with the seed, if it has not been wiped. */
-    @SuppressWarnings("ReferenceEquality") // the very seed, which only it knows to be wiped
+    /** Keys the Mac with the seed. Returns false if the seed has been wiped. */
+    @SuppressWarnings("ReferenceEquality") // each Seed instance has its own wiped state
     private boolean takeSeed(Seed seed) throws GeneralSecurityException {
         if (seedInMac == seed && !seed.isWiped()) {
             return true;
@@ -179,7 +180,7 @@ final class CipherWorkspace {
         }
     }
 
-    /** Leaves no seed behind, in the Mac neither. */
+    /** Clears the seed from the Mac, and wipes the cached keys whose seed has been wiped. */
     void dropSeed() {
         for (SaltedKey key : keys) {
             if (key != null && key.seed != null && key.seed.isWiped()) {
@@ -197,7 +198,7 @@ final class CipherWorkspace {
         }
     }
 
-    /** Part of an array. */
+    /** A slice of a byte array. */
     static final class Range {
         final byte[] bytes;
         final int offset;

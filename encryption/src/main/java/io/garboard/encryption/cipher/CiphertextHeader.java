@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.garboard.encryption.keyring.Keyring;
 import org.jspecify.annotations.Nullable;
 
-/** The data key that an encrypted value names in its header. Reading it needs no key. */
+/** Identifies the data key that encrypted a value. The header can be read without any key. */
 public record CiphertextHeader(Keyring.Id keyring, int epoch) {
 
     /** Null if the value does not have the magic number, format version and minimum length of a ciphertext. */
@@ -20,7 +20,7 @@ public record CiphertextHeader(Keyring.Id keyring, int epoch) {
                 : null;
     }
 
-    /** Whether a keyring has this key, and has not retired it. */
+    /** Returns whether {@code candidate} has the data key that this header names, and has not retired it. */
     public boolean isIn(Keyring candidate) {
         return candidate.id().equals(keyring)
                 && candidate.epoch(epoch).filter(found -> !found.isRetired()).isPresent();

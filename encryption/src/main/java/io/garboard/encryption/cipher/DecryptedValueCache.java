@@ -13,28 +13,27 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Values in clear that were decrypted before, so that what is read again and again is decrypted once. See docs/adr/0014.
+ * A cache of plaintexts, so that a frequently read value is decrypted only once. See ADR 0014.
  *
- * <p><b>What is found.</b> An entry is known by the whole header, the tag, the length and the etcd key of its ciphertext.
- * A new value has a new nonce, so nothing ever has to be invalidated; one that was moved to another key, or whose header or
- * tag was changed, is not found and meets the cipher. Only what the cipher has found authentic is kept. The ciphertext
- * itself is not looked at: one that is damaged on disk reads as it was, for as long as it is kept.
+ * <p><b>Lookup.</b> An entry is identified by its ciphertext's header, tag, length and etcd key. Every write has a new
+ * nonce, so entries never need invalidation. A value that was moved to another key, or whose header or tag was changed,
+ * misses the cache and goes to the cipher. Only authenticated values are cached. The ciphertext's body is not compared,
+ * so a value whose body is corrupt on disk still reads correctly while it is cached.
  *
- * <p><b>What is left behind.</b> Values are kept outside the heap. They are overwritten when others take their place, a
- * segment at a time, and when any seed by which one of them was decrypted is wiped: when {@link Seed#wipe} returns, nothing
- * is left.
+ * <p><b>Erasure.</b> Plaintexts are stored off-heap. They are zeroed on eviction, a segment at a time. Wiping a seed (a
+ * data key) that decrypted any of them zeroes the whole cache before {@link Seed#wipe} returns.
  *
- * <p><b>Bounds.</b> At most the size that was asked for, taken in segments when first needed; the oldest values go first.
- * Besides it takes a sixteenth of its size of the heap. A value that is longer than a segment, with its key, is not kept.
+ * <p><b>Bounds.</b> Segments are allocated on demand up to the configured size, and the oldest values are evicted
+ * first. The index takes a further sixteenth of that size on the heap. An entry larger than a segment is not cached.
  *
- * <p>Any thread, and none waits: where two meet, one does without.
+ * <p>Thread-safe. Lookups and inserts do not wait: during a concurrent write, a lookup misses and an insert is skipped.
  */
 public final class DecryptedValueCache {
 
     private static final int SEGMENT_BYTES = 128 * 1024;
     private static final int STRIPES_MAX = 16;
 
-    /** Keeps nothing. */
+    /** A disabled cache. */
     public static final DecryptedValueCache NONE = ofMebibytes(0);
 
     private final Stripe[] stripes;
@@ -42,20 +41,16 @@ public final class DecryptedValueCache {
     private final LongAdder hits = new LongAdder();
     private final LongAdder misses = new LongAdder();
 
-    /**
-     * An empty one.
-     *
-     * @param stripes a power of two, or 0 for none
-     */
+    /** @param stripes a power of two, or 0 to disable the cache */
     DecryptedValueCache(int stripes, int segmentsOfStripe, int segmentBytes, IntFunction<ByteBuffer> source) {
         this.stripes = Stream.generate(() -> new Stripe(segmentsOfStripe, segmentBytes, source))
                 .limit(stripes)
                 .toArray(Stripe[]::new);
     }
 
-    /** An empty one that takes so much memory at most; 0 keeps nothing. */
+    /** Creates a cache that uses at most {@code size} MiB off-heap. A size of 0 disables it. */
     public static DecryptedValueCache ofMebibytes(int size) {
-        // Two MiB for each stripe at least, so that a value that is put there does not push out much of the rest.
+        // Aim for at least 2 MiB per stripe, so that evicting one segment discards only a small part of it.
         int stripes = size == 0 ? 0 : Math.min(STRIPES_MAX, Math.max(1, Integer.highestOneBit(size / 2)));
         int segments = size == 0 ? 0 : size * (1024 * 1024 / SEGMENT_BYTES) / stripes;
         return new DecryptedValueCache(stripes, segments, SEGMENT_BYTES, ByteBuffer::allocateDirect);
@@ -65,16 +60,16 @@ public final class DecryptedValueCache {
         return stripes.length == 0;
     }
 
-    /** Copies a value in clear to where the caller has made sure that there is room, if it is here. */
+    /** Copies the cached plaintext to {@code target}, which must have room. Returns false on a miss. */
     boolean copy(EncryptedValue value, byte[] target, int targetOffset) {
         return stripes[stripe(value)].copy(value, target, targetOffset);
     }
 
     /**
-     * As {@link #copy(EncryptedValue, byte[], int)}, to the target's position, which moves on.
+     * Copies the cached plaintext to {@code target}, and advances its position. Returns false on a miss.
      *
-     * @param guesses the reader's, where it expects the next value of each stripe: what was read in some order before was
-     *     kept in that order
+     * @param guesses the caller's hints to the next entry in each stripe, which this method updates. Values tend to be
+     *     read in the order in which they were cached
      */
     boolean copy(EncryptedValue value, ByteBuffer target, long[] guesses) {
         int number = stripe(value);
@@ -87,17 +82,17 @@ public final class DecryptedValueCache {
         return true;
     }
 
-    /** None yet. */
+    /** Returns an empty array of lookup hints, one per stripe, for a new reader. */
     long[] guesses() {
         return new long[stripes.length];
     }
 
-    /** Keeps a value that {@code seed} has just decrypted. */
+    /** Caches a value that {@code seed} has just decrypted. */
     void put(EncryptedValue value, Seed seed, byte[] plain, int plainOffset) {
         stripes[stripe(value)].put(value, seed, plain, plainOffset);
     }
 
-    /** Not by the bits that the stripe itself goes by. */
+    /** Selects a stripe by the nonce's high bits, because the stripe's hash table uses the low bits. */
     private int stripe(EncryptedValue value) {
         return (int) (value.nonce() >>> Integer.SIZE) & (stripes.length - 1);
     }
@@ -113,52 +108,50 @@ public final class DecryptedValueCache {
         misses.add(newMisses);
     }
 
-    /** How many values were found here. Counted when an answer is complete. */
+    /** Returns the number of cache hits. Each decryptor adds its count when it is closed. */
     public long hits() {
         return hits.sum();
     }
 
-    /** How many had to be decrypted. */
     public long misses() {
         return misses.sum();
     }
 
-    /** What is kept now, with what it is known by. */
+    /** Returns the size of the cached entries, including their headers, tags and keys. */
     public long usedBytes() {
         return Stream.of(stripes).mapToLong(Stripe::usedBytes).sum();
     }
 
-    /** All memory that was taken, for tests to look into. */
+    /** Returns all allocated segments, for tests. */
     List<ByteBuffer> memory() {
         return Stream.of(stripes).flatMap(stripe -> stripe.memory().stream()).toList();
     }
 
     /**
-     * A share of the cache: a ring of segments outside the heap, filled one after the other, and a table that says where
-     * entries are. A segment is had when it is first needed; once all are full, the oldest one is overwritten with zeros
-     * and filled anew, and its entries are gone. Entries do not go across the end of a segment.
+     * One shard of the cache: a ring of off-heap segments that are filled in order, and a hash table of entry
+     * addresses. Segments are allocated on demand. Once all are full, the oldest is zeroed and reused, which evicts its
+     * entries. An entry never spans two segments.
      *
-     * <h2>Places</h2>
-     * Each filling of a segment has a number, one more than the last one's. A place is that number, and in its low bits the
-     * offset in the ring, so a place never comes again and tells by itself whether it was overwritten: it is good from
-     * {@code oldest} on. So neither filling a segment anew nor erasing everything touches the table.
+     * <h2>Addresses</h2>
+     * Each use of a segment gets the next generation number. An address has the generation in its high bits, and the
+     * offset in the ring in its low bits. Addresses are thus never reused, and one is valid if its generation is at
+     * least {@link #oldest}. So neither reusing a segment nor erasing the stripe touches the table.
      *
      * <h2>Threads</h2>
-     * Any thread. One writes at a time; whoever finds another one writing keeps nothing, and only {@link #erase} waits.
-     * Look-ups take no lock: they read whatever is there and believe it only if nobody was writing meanwhile. (A lock's
-     * release would have to wait until the copy has reached the caches, which costs as much as all the rest.) So what they
-     * go by may be wrong in any way but one: every place in the table was the place of an entry once. Its segment may not
-     * be seen yet.
+     * Thread-safe, with one writer at a time. An insert is skipped if the lock is taken, while {@link #erase} waits.
+     * Lookups read optimistically, and discard the result if a write intervened. (Releasing a lock would wait for the
+     * copy to reach the CPU caches, which doubles the cost.) A lookup may therefore see inconsistent state, and can
+     * rely only on every address in the table having once been an entry's. Even its segment may not be visible yet.
      */
     private final class Stripe {
 
-        /** The places that an entry may have in the table, next to each other. */
+        /** The hash table's associativity: the number of adjacent slots that may hold a given entry. */
         private static final int WAYS = 8;
 
-        /** A slot of the table is a nonce and a place. */
+        /** A slot of the hash table holds a nonce prefix and an entry's address. */
         private static final int SLOT_LONGS = 2;
 
-        /** One slot for so many bytes of memory: enough that a set of ways is hardly ever full of entries that are good. */
+        /** The bytes of cache per hash table slot, chosen so that a bucket is rarely full of valid entries. */
         private static final int SLOT_BYTES = 256;
 
         static final long NOWHERE = 0;
@@ -171,30 +164,29 @@ public final class DecryptedValueCache {
         private final int ringBits;
         private final AtomicReferenceArray<ByteBuffer> segments;
 
-        /** By segment. */
+        /** Indexed by segment. */
         private final int[] usedBytes;
 
-        /** How many segments there are. */
         private int segmentsTaken;
 
-        /** How many there will be; fewer than at first if no more memory was to be had. */
+        /** The maximum number of segments. It is lowered if direct memory runs out. */
         private int segmentsMax;
 
-        /** The segment that is being filled, and the number of that filling. */
+        /** The index of the segment that is being filled, or -1 if there is none. */
         private int current = -1;
 
         private long filling;
 
-        /** The first filling whose entries are good. */
+        /** Entries written in earlier segment generations than this have been evicted or erased. */
         private long oldest = 1;
 
         private volatile long[] table = {};
 
         /**
-         * An empty one.
+         * Creates an empty stripe.
          *
          * @param segmentBytes a power of two
-         * @param source gives memory of so many bytes, outside the heap; may throw OutOfMemoryError
+         * @param source allocates an off-heap buffer of the given size; may throw OutOfMemoryError
          */
         Stripe(int segmentsMax, int segmentBytes, IntFunction<ByteBuffer> source) {
             this.segmentsMax = segmentsMax;
@@ -206,7 +198,7 @@ public final class DecryptedValueCache {
             this.source = source;
         }
 
-        /** Copies the value in clear to {@code target}, if it is here. */
+        /** Copies the cached plaintext to {@code target}. Returns false on a miss. */
         boolean copy(EncryptedValue value, byte[] target, int targetOffset) {
             long stamp = lock.tryOptimisticRead();
             long place = stamp == 0 ? NOWHERE : find(value);
@@ -222,10 +214,10 @@ public final class DecryptedValueCache {
         }
 
         /**
-         * As {@link #copy(EncryptedValue, byte[], int)}, to the target's position, which moves on.
+         * Copies the cached plaintext to {@code target}, and advances its position.
          *
-         * @param guess where it may be, or {@link #NOWHERE}
-         * @return where it was, or {@link #NOWHERE} if it is not here
+         * @param guess the address to try first, or {@link #NOWHERE}
+         * @return the entry's address, or {@link #NOWHERE} on a miss
          */
         long copy(EncryptedValue value, ByteBuffer target, long guess) {
             long stamp = lock.tryOptimisticRead();
@@ -244,21 +236,18 @@ public final class DecryptedValueCache {
             return NOWHERE;
         }
 
-        /** Behind a value that was found: where what was kept next begins, if that is in the same segment. */
+        /** Returns the address just after this value's entry, or {@link #NOWHERE} at the end of the segment. */
         long behind(long place, EncryptedValue value) {
             boolean inSegment = offset(place) + value.entryBytes() < segmentBytes;
             return inSegment ? place + value.entryBytes() : NOWHERE;
         }
 
-        /**
-         * As {@link #find(EncryptedValue)}. Nothing but the beginning of an entry, or of what is free behind the last, may
-         * be guessed.
-         */
+        /** Tries {@code guess} before the table. It must be the start of an entry, or of a segment's free space. */
         private long find(EncryptedValue value, long guess) {
             return guess != NOWHERE && isGood(guess) && isAt(value, guess) ? guess : find(value);
         }
 
-        /** Right only if nobody writes meanwhile; but whatever it answers may be read. */
+        /** Returns the entry's address. During a concurrent write it may be wrong, but is still safe to read. */
         private long find(EncryptedValue value) {
             long[] slots = table;
             if (slots.length == 0) {
@@ -297,7 +286,7 @@ public final class DecryptedValueCache {
             return (int) place & (segmentBytes - 1);
         }
 
-        /** Keeps a value that was just decrypted, unless its seed has been wiped meanwhile. */
+        /** Caches a plaintext, unless it is too large, the lock is taken, or its seed has been wiped meanwhile. */
         void put(EncryptedValue value, Seed seed, byte[] plain, int plainOffset) {
             if (value.entryBytes() > segmentBytes) {
                 return;
@@ -307,8 +296,7 @@ public final class DecryptedValueCache {
                 return;
             }
             try {
-                // Whoever wipes marks the seed before it comes for this lock: what is kept while it is unmarked gets
-                // erased.
+                // Seed.wipe() sets its flag before erase() takes this lock, so no entry added here survives a wipe.
                 if (seed.onWipe(eraser) && find(value) == NOWHERE && makeRoom((int) value.entryBytes())) {
                     int at = usedBytes[current];
                     usedBytes[current] += (int) value.entryBytes();
@@ -360,7 +348,7 @@ public final class DecryptedValueCache {
                 segments.set(segmentsTaken, source.apply(segmentBytes).order(ByteOrder.nativeOrder()));
                 segmentsTaken++;
             } catch (OutOfMemoryError e) {
-                // Goes on with what it has. To ask again and again would stop the process for a collection each time.
+                // Stop growing: every further failed allocation would trigger a full garbage collection.
                 segmentsMax = segmentsTaken;
             }
         }
@@ -376,7 +364,7 @@ public final class DecryptedValueCache {
             }
         }
 
-        /** Overwrites everything. When this returns, nothing is left that was kept for a seed that was wiped before. */
+        /** Zeroes all entries. On return, no plaintext remains from any seed that was wiped before the call. */
         void erase() {
             long stamp = lock.writeLock();
             try {
@@ -390,7 +378,6 @@ public final class DecryptedValueCache {
             }
         }
 
-        /** What its entries take. */
         long usedBytes() {
             long stamp = lock.readLock();
             try {
@@ -404,7 +391,7 @@ public final class DecryptedValueCache {
             }
         }
 
-        /** All its memory, for tests to look into. */
+        /** Returns read-only views of the allocated segments, for tests. */
         List<ByteBuffer> memory() {
             long stamp = lock.readLock();
             try {

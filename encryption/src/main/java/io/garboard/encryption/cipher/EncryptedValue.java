@@ -15,8 +15,8 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
- * An encrypted value and the etcd key that it is stored under, in arrays of somebody else. Used over and over: each {@link
- * #set} replaces what was there. Confined to one thread.
+ * A reusable view of an encrypted value and its etcd key, in the caller's arrays. Each {@link #set} points the view at
+ * another value. Confined to one thread.
  *
  * <p>All numbers are big endian:
  *
@@ -35,10 +35,9 @@ import java.nio.ByteOrder;
  *
  * <p>The authenticated data is bytes 0 to 25 followed by the etcd key.
  *
- * <p>F5 occurs in no UTF-8 text, and neither JSON nor Kubernetes' protobuf begins with it. A client may write such a value
- * all the same. With encryption on it is encrypted like any other. If it was written in clear, before the keyring was
- * there, it cannot hold the keyring's id, which was random then: {@link ValueCipher#belongsTo} tells it apart. See
- * docs/adr/0011 and 0035.
+ * <p>F5 occurs in no UTF-8 text, and neither JSON nor Kubernetes' protobuf begins with it. A client may still write a
+ * value with the magic number, which is then encrypted like any other. A plaintext stored before the keyring existed
+ * cannot contain its random ID, so {@link ValueCipher#belongsTo} tells the two apart. See ADRs 0011 and 0035.
  */
 final class EncryptedValue {
 
@@ -63,7 +62,7 @@ final class EncryptedValue {
     private static final VarHandle NATIVE_LONG =
             MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.nativeOrder());
 
-    /** Where things are in the entry that a value has in the {@link DecryptedValueCache}: see {@link #isEntryAt}. */
+    /** The header's offset in a {@link DecryptedValueCache} entry. {@link #isEntryAt} documents the layout. */
     private static final int ENTRY_HEADER_AT = 8;
 
     private static final int ENTRY_TAG_AT = ENTRY_HEADER_AT + CIPHERTEXT_OFFSET;
@@ -77,7 +76,7 @@ final class EncryptedValue {
     private int offset;
     private int length;
 
-    /** What an entry begins with, copied to be compared. */
+    /** A scratch buffer into which the identifying part of a cache entry is copied for comparison. */
     private byte[] entryStart = new byte[ENTRY_START_BYTES];
 
     static boolean hasMagic(byte[] bytes, int offset, int length) {
@@ -93,7 +92,7 @@ final class EncryptedValue {
                 && (long) LONG.get(bytes, offset + KEYRING_OFFSET + Long.BYTES) == id.low();
     }
 
-    /** Whether the bytes are {@code start} up to the salt. */
+    /** Returns whether the header at {@code offset} equals {@code start} in all bytes before the salt. */
     static boolean beginsAs(byte[] start, byte[] bytes, int offset) {
         return (long) LONG.get(start, 0) == (long) LONG.get(bytes, offset)
                 && (long) LONG.get(start, 8) == (long) LONG.get(bytes, offset + 8)
@@ -102,7 +101,7 @@ final class EncryptedValue {
                 && start[25] == bytes[offset + 25];
     }
 
-    /** Writes all up to the salt. */
+    /** Writes the header fields that precede the salt. */
     static void writeStart(byte[] bytes, int offset, Keyring.Id id, Keyring.Epoch epoch) {
         INT.set(bytes, offset, MAGIC);
         bytes[offset + VERSION_OFFSET] = VERSION;
@@ -112,7 +111,7 @@ final class EncryptedValue {
         LONG.set(bytes, offset + KEYRING_OFFSET + Long.BYTES, id.low());
     }
 
-    /** The epoch of a value whose header is right in all that can be told without a key. */
+    /** Validates the value's header as far as is possible without a key, and returns the epoch that it names. */
     static Keyring.Epoch epochIn(Keyring keyring, byte[] bytes, int offset, int length) throws ValueCipherException {
         if (!hasMagic(bytes, offset, length)) {
             throw new ValueCipherException(NOT_ENCRYPTED, 0, "the value is not encrypted");
@@ -157,7 +156,7 @@ final class EncryptedValue {
         return epoch;
     }
 
-    /** {@code newLength} is at least that of an encrypted value. */
+    /** Points this view at another value. {@code newLength} must be at least {@link ValueCipher#OVERHEAD_BYTES}. */
     void set(byte[] newKey, int newKeyOffset, int newKeyLength, byte[] newBytes, int newOffset, int newLength) {
         key = newKey;
         keyOffset = newKeyOffset;
@@ -179,12 +178,12 @@ final class EncryptedValue {
         return new Range(key, keyOffset, keyLength);
     }
 
-    /** With the tag. */
+    /** Returns the ciphertext, including the authentication tag. */
     Range ciphertext() {
         return new Range(bytes, offset + CIPHERTEXT_OFFSET, length - CIPHERTEXT_OFFSET);
     }
 
-    /** The first bytes of the nonce, which are random: as good as a hash. */
+    /** Returns the first eight bytes of the nonce. They are random, so they serve as a hash. */
     long nonce() {
         return (long) NATIVE_LONG.get(bytes, offset + NONCE_OFFSET);
     }
@@ -193,31 +192,31 @@ final class EncryptedValue {
         return length - ValueCipher.OVERHEAD_BYTES;
     }
 
-    /** How long its entry is. */
+    /** Returns the size of this value's cache entry. */
     long entryBytes() {
         return (long) ENTRY_KEY_AT + keyLength + plainLength();
     }
 
-    /** Where in its entry the value in clear begins. */
+    /** Returns the offset of the plaintext within this value's cache entry. */
     int plainAt() {
         return ENTRY_KEY_AT + keyLength;
     }
 
     /**
-     * Whether the entry at {@code at} of the cache's memory is this value's. There is room for as much, whatever is there.
-     * An entry, in the order of bytes of the machine:
+     * Returns whether the cache entry at offset {@code at} belongs to this value. {@code memory} must have at least
+     * {@link #entryBytes} bytes from there on. The layout of an entry, in native byte order:
      *
      * <pre>
      *  offset  bytes
-     *       0      8  k, the length of the key, in the upper half, and n, that of the value
+     *       0      8  the key's length k in the upper half, and the plaintext's length n in the lower
      *       8     62  the header
      *      70     16  the tag
      *      86      k  the key
-     *  86 + k      n  the value in clear
+     *  86 + k      n  the plaintext
      * </pre>
      *
-     * <p>All but the last is what an entry is known by. Header and tag name the ciphertext: two with the same key, nonce
-     * and tag are the same one, unless somebody has forged a tag.
+     * <p>The fields before the plaintext identify the entry. Two ciphertexts with the same key, nonce and tag are
+     * identical, unless a tag was forged.
      */
     boolean isEntryAt(ByteBuffer memory, int at) {
         byte[] found = entryStart;
@@ -225,7 +224,7 @@ final class EncryptedValue {
             found = new byte[plainAt()];
             entryStart = found;
         }
-        // In one piece: to compare it where it is takes three times as long.
+        // Copy to the heap in one call: comparing in direct memory takes three times as long.
         memory.get(at, found, 0, plainAt());
         return (long) NATIVE_LONG.get(found, 0) == lengths()
                 && equal(bytes, offset, found, ENTRY_HEADER_AT, CIPHERTEXT_OFFSET)
@@ -237,7 +236,7 @@ final class EncryptedValue {
         return (long) keyLength << Integer.SIZE | plainLength();
     }
 
-    /** As {@code Arrays.equals}, which is too much to be made part of what asks for so little. */
+    /** Compares two short ranges. {@code Arrays.equals} is too large to be worth inlining for so few bytes. */
     private static boolean equal(byte[] one, int oneOffset, byte[] other, int otherOffset, int size) {
         int i = 0;
         for (; i <= size - Long.BYTES; i += Long.BYTES) {
@@ -253,7 +252,7 @@ final class EncryptedValue {
         return true;
     }
 
-    /** Writes its entry, with the value in clear from {@code plain}. */
+    /** Writes this value's cache entry, with the plaintext from {@code plain}. */
     void writeEntry(ByteBuffer memory, int at, byte[] plain, int plainOffset) {
         memory.putLong(at, lengths());
         memory.put(at + ENTRY_HEADER_AT, bytes, offset, CIPHERTEXT_OFFSET);

@@ -5,9 +5,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The salt of new values. Many have the same one, and with it the same key, so that whoever reads them derives it once. What
- * keeps them apart is their random nonce: among {@value #VALUES_MAX} of 96 bits two are equal with a probability of
- * 2<sup>-57</sup>. Any thread.
+ * Supplies the salt for new values. Up to {@value #VALUES_MAX} values share a salt, and thus a key, so readers derive
+ * that key only once. Their random 96-bit nonces collide with a probability of 2<sup>-57</sup>. Thread-safe.
  */
 final class SharedSalt {
 
@@ -25,7 +24,7 @@ final class SharedSalt {
         this.random = random;
     }
 
-    /** Writes the salt of one more value. */
+    /** Writes the salt for a new value, and counts that use towards {@link #VALUES_MAX}. */
     void write(byte[] target, int offset) {
         Salt salt = current;
         while (salt == null || salt.values.getAndIncrement() >= VALUES_MAX) {
@@ -34,7 +33,7 @@ final class SharedSalt {
         System.arraycopy(salt.bytes, 0, target, offset, EncryptedValue.SALT_BYTES);
     }
 
-    @SuppressWarnings("ReferenceEquality") // the very one that is used up
+    @SuppressWarnings("ReferenceEquality") // detects whether another thread has already replaced the salt
     private synchronized Salt replace(@Nullable Salt usedUp) {
         Salt next = current;
         if (next == null || next == usedUp) {

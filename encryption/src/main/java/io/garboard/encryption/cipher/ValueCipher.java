@@ -21,20 +21,20 @@ import javax.crypto.Cipher;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encrypts values under their etcd keys and decrypts them again; {@link EncryptedValue} has the layout.
+ * Encrypts and decrypts values, binding each to its etcd key. {@link EncryptedValue} describes the layout.
  *
- * <p>Values get a new key often enough that no number of them wears one out ({@link SharedSalt}), and two equal values never
- * look equal. Every bit of the result is authenticated together with the keyring, the epoch and the etcd key. Nothing blocks: no key service
- * is called here. Used by any number of threads; each keeps a workspace of its own, so use few threads.
+ * <p>The derived key changes well before AES-GCM's usage limit ({@link SharedSalt}), and equal values get different
+ * ciphertexts. The whole result is authenticated together with the keyring ID, the epoch and the etcd key. No method
+ * blocks or calls a key service. Thread-safe, but each thread keeps its own workspace, so use few threads.
  *
- * <p>Neither method changes or keeps an array that is handed in, and source and target must not overlap.
+ * <p>Encryption and decryption neither modify nor keep their input arrays. Source and target must not overlap.
  */
 public final class ValueCipher {
 
-    /** What comes before the ciphertext. */
+    /** The size of the header that precedes the ciphertext. */
     public static final int HEADER_BYTES = EncryptedValue.CIPHERTEXT_OFFSET;
 
-    /** What comes after it. */
+    /** The size of the authentication tag that follows the ciphertext. */
     public static final int TAG_BYTES = EncryptedValue.TAG_BYTES;
 
     /** How many bytes longer a value is when it is encrypted. */
@@ -45,16 +45,15 @@ public final class ValueCipher {
     private final DecryptedValueCache cache;
     private final ThreadLocal<CipherWorkspace> workspaces;
 
-    /** A cipher of the security provider that Java prefers, without a cache. */
+    /** Creates a cipher that uses the JVM's preferred security provider, and no cache. */
     public ValueCipher(SecureRandom random) {
         this(random, null, DecryptedValueCache.NONE);
     }
 
     /**
-     * A cipher.
+     * Creates a cipher.
      *
-     * @param provider for example one that is validated by FIPS 140; null for the one that Java prefers
-     * @param cache of decrypted values
+     * @param provider the security provider, such as a FIPS 140 validated one; null for the JVM's preferred provider
      */
     public ValueCipher(SecureRandom random, @Nullable Provider provider, DecryptedValueCache cache) {
         this.random = random;
@@ -63,22 +62,20 @@ public final class ValueCipher {
         this.workspaces = ThreadLocal.withInitial(() -> new CipherWorkspace(provider));
     }
 
-    /**
-     * Whether the value begins as an encrypted one does. Whoever stored it may have meant it to: see {@link #belongsTo}.
-     */
+    /** Returns whether the value starts with the magic number. A plaintext can too: see {@link #belongsTo}. */
     public static boolean isEncrypted(byte[] value) {
         return isEncrypted(value, 0, value.length);
     }
 
-    /** As {@link #isEncrypted(byte[])}, for part of an array. */
+    /** Returns whether the array slice starts with the magic number of encrypted values. */
     public static boolean isEncrypted(byte[] bytes, int offset, int length) {
         Objects.checkFromIndexSize(offset, length, bytes.length);
         return EncryptedValue.hasMagic(bytes, offset, length);
     }
 
     /**
-     * Whether the value begins as one that {@code keyring} encrypted. A client that wrote it in clear must have known the
-     * keyring's id, so it wrote it after the keyring was made.
+     * Returns whether the value has a ciphertext header that names {@code keyring}. The ID is random, so a plaintext
+     * that was written before the keyring existed cannot match.
      */
     public static boolean belongsTo(Keyring.Id keyring, byte[] bytes, int offset, int length) {
         return isEncrypted(bytes, offset, length)
@@ -87,9 +84,9 @@ public final class ValueCipher {
     }
 
     /**
-     * The epoch that an encrypted value names, not authenticated: for counting what is still on an old epoch.
+     * Returns the epoch in a value's header, without authenticating it. Used to count the values of old epochs.
      *
-     * @throws IllegalArgumentException if it is not encrypted, or truncated
+     * @throws IllegalArgumentException if the value is not encrypted, or is truncated
      */
     public static int epochOf(byte[] bytes, int offset, int length) {
         if (!isEncrypted(bytes, offset, length) || length < OVERHEAD_BYTES) {
@@ -99,8 +96,8 @@ public final class ValueCipher {
     }
 
     /**
-     * How every value begins that is encrypted with {@code epoch} of {@code keyring}, and no other: for whoever has to tell
-     * them apart without knowing the format.
+     * Returns the prefix shared by exactly those ciphertexts that use {@code epoch} of {@code keyring}, so that callers
+     * can recognize them without knowing the format.
      */
     public static byte[] start(Keyring.Id keyring, Keyring.Epoch epoch) {
         byte[] start = new byte[EncryptedValue.SALT_OFFSET];
@@ -109,7 +106,7 @@ public final class ValueCipher {
     }
 
     /**
-     * {@code value} encrypted with the active epoch, for {@code key}.
+     * Encrypts {@code value} with the active epoch's data key, and binds it to the etcd {@code key}.
      *
      * @throws ValueCipherException KEY_UNAVAILABLE or WRONG_KEY if the active epoch is not unwrapped
      */
@@ -141,7 +138,7 @@ public final class ValueCipher {
         }
     }
 
-    /** What {@link #encrypt(UnwrappedKeyring, byte[], byte[])} made a ciphertext of. */
+    /** Authenticates and decrypts a value that was encrypted for the etcd {@code key}. */
     public byte[] decrypt(UnwrappedKeyring keyring, byte[] key, byte[] encrypted) throws ValueCipherException {
         byte[] target = new byte[Math.max(0, encrypted.length - OVERHEAD_BYTES)];
         try (Decryptor decryptor = decryptor()) {
@@ -150,20 +147,20 @@ public final class ValueCipher {
         return target;
     }
 
-    /** For parts of arrays and for many values, on the thread that calls this; the caller closes it. */
+    /** Returns a decryptor for a series of values. The caller must use and close it on the current thread. */
     public Decryptor decryptor() {
         return new Decryptor(workspaces.get(), cache);
     }
 
     /**
-     * As {@link #decryptor}, for going through what is stored from end to end: it has nothing to do with the cache, so it
-     * sees everything as it is stored, and does not push out what is read again and again.
+     * Returns a decryptor that bypasses the cache, for full scans. It authenticates the bytes that are actually stored,
+     * and does not evict frequently read values.
      */
     public Decryptor uncachedDecryptor() {
         return new Decryptor(workspaces.get(), DecryptedValueCache.NONE);
     }
 
-    /** The seed of an epoch that is unwrapped. */
+    /** Returns the epoch's unwrapped seed, or throws with the reason why it is unavailable. */
     private static Seed seedOf(UnwrappedKeyring keyring, Keyring.Epoch epoch) throws ValueCipherException {
         Optional<Seed> seed = keyring.seed(epoch.number());
         if (seed.isPresent()) {
@@ -183,7 +180,7 @@ public final class ValueCipher {
                         + failure.map(Throwable::getMessage).orElse("the key service has not been contacted yet"));
     }
 
-    /** {@code written} is what the workspace answered. */
+    /** Throws if {@link CipherWorkspace#transform} returned -1, which means that the seed was wiped. */
     private static void checkSeedWasThere(int written, Keyring.Epoch epoch) throws ValueCipherException {
         if (written < 0) {
             throw new ValueCipherException(KEY_UNAVAILABLE, epoch, "needs a key that has just been wiped from memory");
@@ -191,10 +188,9 @@ public final class ValueCipher {
     }
 
     /**
-     * Decrypts one value after the other without setting up for each of them what they have in common: an epoch's seed
-     * stays where it is used until a value of another epoch comes or this is closed. A value that was decrypted before may
-     * be taken from the cache, but only while its epoch's seed is there. Confined to the thread that made it, for as long
-     * as one answer takes.
+     * Decrypts a series of values, and reuses the setup between them: an epoch's seed stays loaded until another is
+     * needed, or the decryptor is closed. Cached plaintexts are used only while their epoch's seed is in memory.
+     * Confined to the creating thread, and meant to last for one response.
      */
     public static final class Decryptor implements AutoCloseable {
 
@@ -216,12 +212,11 @@ public final class ValueCipher {
         }
 
         /**
-         * Decrypts part of an array into another.
+         * Decrypts an array slice into another array.
          *
-         * @param target has room for {@code encryptedLength - OVERHEAD_BYTES} at {@code targetOffset}; holds nothing of the
-         *     value if this fails
-         * @return the bytes written
-         * @throws ValueCipherException any kind
+         * @param target must have room for {@code encryptedLength - OVERHEAD_BYTES} at {@code targetOffset}; holds no
+         *     plaintext after a failure
+         * @return the number of bytes written
          */
         public int decrypt(
                 UnwrappedKeyring keyring,
@@ -245,10 +240,9 @@ public final class ValueCipher {
         }
 
         /**
-         * Decrypts part of an array to the position of {@code target}, which moves on.
+         * Decrypts an array slice into {@code target}, and advances its position.
          *
-         * @param target has room for {@code encryptedLength - OVERHEAD_BYTES}; is as it was if this fails
-         * @throws ValueCipherException any kind
+         * @param target must have room for {@code encryptedLength - OVERHEAD_BYTES}; not advanced on failure
          */
         public void decrypt(
                 UnwrappedKeyring keyring,
@@ -271,13 +265,12 @@ public final class ValueCipher {
         }
 
         /**
-         * Copies the value in clear to the position of {@code target}, if it was kept when it was decrypted before. Looks
-         * at nothing of {@code encrypted} but the value's first {@link ValueCipher#HEADER_BYTES} and last {@link
-         * ValueCipher#TAG_BYTES}.
+         * Copies the plaintext to {@code target} if it is cached. Reads only the first {@link ValueCipher#HEADER_BYTES}
+         * and the last {@link ValueCipher#TAG_BYTES} of the encrypted value.
          *
-         * @param target has room for {@code encryptedLength - OVERHEAD_BYTES}
-         * @return whether it was; if not, {@code target} is as it was
-         * @throws ValueCipherException any kind but NOT_AUTHENTIC
+         * @param target must have room for {@code encryptedLength - OVERHEAD_BYTES}
+         * @return whether the plaintext was cached; if not, {@code target} is not advanced
+         * @throws ValueCipherException of any kind except NOT_AUTHENTIC
          */
         public boolean copyCached(
                 UnwrappedKeyring keyring,
@@ -298,8 +291,8 @@ public final class ValueCipher {
             return found;
         }
 
-        /** What the value is decrypted with; one that begins as the one before did has the same, which holds for most. */
-        @SuppressWarnings("ReferenceEquality") // the very keyring, which does not change
+        /** Returns the value's epoch and seed. Reuses the last result if the header prefix matches, as most do. */
+        @SuppressWarnings("ReferenceEquality") // a changed keyring is always a new instance
         private EpochKey keyOf(UnwrappedKeyring keyring, byte[] encrypted, int offset, int length)
                 throws ValueCipherException {
             EpochKey before = last;
@@ -323,7 +316,7 @@ public final class ValueCipher {
             return !cache.isOff() && !seed.isWiped();
         }
 
-        /** Has the cipher decrypt the value. */
+        /** Decrypts the current value with AES-GCM, and adds the plaintext to the cache. */
         private int decrypt(EpochKey by, byte[] target, int targetOffset) throws ValueCipherException {
             try {
                 int written = workspace.transform(
@@ -348,7 +341,7 @@ public final class ValueCipher {
             }
         }
 
-        /** Leaves no seed behind. On the thread that made it. */
+        /** Clears the seed from the thread's workspace, and reports cache statistics. Call on the creating thread. */
         @Override
         public void close() {
             workspace.dropSeed();
@@ -359,7 +352,7 @@ public final class ValueCipher {
             }
         }
 
-        /** What values that begin with {@code start} are decrypted with. */
+        /** The epoch and seed that decrypt the values whose header begins with {@link #start}. */
         private static final class EpochKey {
             final UnwrappedKeyring keyring;
             final Keyring.Epoch epoch;

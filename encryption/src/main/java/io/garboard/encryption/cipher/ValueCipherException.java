@@ -5,32 +5,31 @@ import java.io.Serial;
 import java.util.OptionalInt;
 
 /**
- * A value could not be encrypted or decrypted. The message names the epoch and the key id where there are any, and says
- * what is wrong; it never holds the value or the etcd key. Whoever answers a client adds the key that the client asked for.
+ * Thrown if a value cannot be encrypted or decrypted. The message gives the reason, and the epoch and key ID if known.
+ * It never contains the value or the etcd key; the code that responds to the client adds the requested key.
  */
 public final class ValueCipherException extends Exception {
 
-    /** What is wrong. */
     public enum Kind {
-        /** The epoch's seed is not in memory, because the key service has not answered yet or for too long: try later. */
+        /** The data key is not in memory: the key service has not responded yet, or was down too long. Retriable. */
         KEY_UNAVAILABLE,
-        /** The key service does not have the key that the epoch's seed was wrapped with. */
+        /** The key service does not have the key that wrapped the value's data key. */
         WRONG_KEY,
-        /** The value does not begin as an encrypted one does. */
+        /** The value does not start with the magic number of encrypted values. */
         NOT_ENCRYPTED,
-        /** The value begins as an encrypted one does, and is too short to be one. */
+        /** The value starts with the magic number, but is too short for a header and a tag. */
         TRUNCATED,
-        /** A layout that this version of Garboard does not know. */
+        /** The value has a format version that this release does not know. */
         UNKNOWN_VERSION,
-        /** An algorithm that this version of Garboard does not know, or not the epoch's. */
+        /** The value's header names a different algorithm than its data key uses. */
         UNKNOWN_ALGORITHM,
         /** The value was encrypted with another keyring, that of another cluster. */
         FOREIGN_KEYRING,
-        /** The keyring has no such epoch. */
+        /** The keyring has no data key with the epoch number in the value's header. */
         UNKNOWN_EPOCH,
-        /** The epoch's seed was destroyed when it was retired. */
+        /** The value's data key was retired, which destroyed it. */
         RETIRED_EPOCH,
-        /** The value was changed, cut, or moved here from another key. */
+        /** Authentication failed: the value was modified, truncated, or moved from another etcd key. */
         NOT_AUTHENTIC
     }
 
@@ -46,7 +45,7 @@ public final class ValueCipherException extends Exception {
         this.epoch = epoch;
     }
 
-    /** Something is wrong with a value of {@code epoch}: {@code what} goes on behind its name. */
+    /** Creates an exception whose message is "the value of epoch N (...)", followed by {@code what}. */
     ValueCipherException(Kind kind, Keyring.Epoch epoch, String what) {
         this(
                 kind,
@@ -59,7 +58,7 @@ public final class ValueCipherException extends Exception {
         return kind;
     }
 
-    /** The epoch concerned, if one is known. */
+    /** Returns the epoch of the value's data key, if it is known. */
     public OptionalInt epoch() {
         return epoch == 0 ? OptionalInt.empty() : OptionalInt.of(epoch);
     }

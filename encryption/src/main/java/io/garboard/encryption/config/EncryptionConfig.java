@@ -5,15 +5,15 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The content of an encryption configuration file, validated but for the values of the provider's own options, which
- * {@code KeyEncryptionServiceProvider.open} checks.
+ * A parsed encryption configuration file. Everything is validated except the values of the provider's own options,
+ * which {@code KeyEncryptionServiceProvider.open} checks.
  *
- * @param keepUnwrappedKeys how long keys in memory are used after the key service last answered; empty for no end
+ * @param keepUnwrappedKeys how long keys stay in memory after the key service was last healthy; empty for no limit
  * @param settings what is encrypted, and how
  */
 public record EncryptionConfig(
         KeyServiceSettings keyService, Optional<Duration> keepUnwrappedKeys, EncryptionSettings settings) {
-    /** The periods that are valid, but too short to be what was meant. */
+    /** Returns a warning if the data key rotation period is valid, but so short that it is probably a mistake. */
     public List<String> warnings() {
         Duration age = settings.rotateDekEvery();
         return age.isZero() || age.compareTo(Duration.ofHours(1)) >= 0

@@ -11,8 +11,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Reads an encryption configuration: YAML, whose keys are in docs/encryption.md and in examples/encryption. A key that
- * it does not know is an error that names the known ones and the line: a misspelt key must not leave Secrets in clear.
+ * Parses the YAML encryption configuration, which docs/encryption.md and examples/encryption describe. An unknown key
+ * is an error that gives the line and the known keys, because a typo must not leave Secrets unencrypted.
  */
 public final class EncryptionConfigFile {
 
@@ -46,18 +46,17 @@ public final class EncryptionConfigFile {
     private final KeyServiceCatalog catalog;
     private final List<String> defaultPrefixes;
 
-    /** A reader that knows the providers of {@code catalog}, and their options. */
+    /** Creates a parser that accepts the providers in {@code catalog}, and their options. */
     public EncryptionConfigFile(KeyServiceCatalog catalog) {
         this(catalog, EncryptionSettings.DEFAULT.prefixes());
     }
 
-    /** The same, where a file without {@code prefixes} encrypts {@code defaultPrefixes}. */
+    /** Creates a parser that uses {@code defaultPrefixes} if a file has no {@code prefixes} key. */
     public EncryptionConfigFile(KeyServiceCatalog catalog, List<String> defaultPrefixes) {
         this.catalog = catalog;
         this.defaultPrefixes = List.copyOf(defaultPrefixes);
     }
 
-    /** Reads {@code file}. */
     public EncryptionConfig read(Path file) throws InvalidConfigException {
         String text;
         try {
@@ -68,7 +67,7 @@ public final class EncryptionConfigFile {
         return parse(text, file.toString());
     }
 
-    /** Reads {@code text}; messages call it {@code name}. */
+    /** Parses {@code text}. Error messages use {@code name} as its file name. */
     public EncryptionConfig parse(String text, String name) throws InvalidConfigException {
         YamlSection root = YamlSection.read(text, name);
         root.allowOnly(KEYS);

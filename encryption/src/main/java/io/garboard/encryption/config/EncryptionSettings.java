@@ -5,18 +5,18 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * How this member encrypts. The leader's settings are the cluster's.
+ * This member's encryption settings. The leader's settings apply to the cluster.
  *
- * @param prefixes of keys whose values are encrypted, none of them empty or the beginning of another; none: what is
- *     encrypted gets decrypted
- * @param passKubernetes whether values that Kubernetes has encrypted itself ({@code k8s:enc:}) are stored as they are
- * @param rewrittenRowsPerSecond how fast stored values are brought into line, at most
- * @param awaitUnreachable how long a new epoch waits for members that are not reached, or have no key at all
- * @param rotateKekEvery how often it is looked whether the keyring has to be wrapped with a newer key of the key service;
- *     zero: it is only when asked
- * @param rotateDekEvery how old a data key becomes; zero: it is replaced only when asked
- * @param decryptedValuesMib the memory for values that were decrypted, so that they need not be again; 0 for none
- * @param administrators common names of client certificates that may look at the keyring and change it
+ * @param prefixes the key prefixes whose values are encrypted. None may be empty, or a prefix of another. An empty list
+ *     means that all encrypted values get decrypted
+ * @param passKubernetes whether values that Kubernetes has already encrypted ({@code k8s:enc:}) are stored unchanged
+ * @param rewrittenRowsPerSecond the rate limit for rewriting stored values after a change of data key or prefixes
+ * @param awaitUnreachable how long a new data key's activation waits for members that are unreachable or have no key
+ * @param rotateKekEvery how often to check whether the keyring must be rewrapped with a newer key of the key service;
+ *     zero to rewrap only on request
+ * @param rotateDekEvery the age at which the data key is rotated; zero to rotate only on request
+ * @param decryptedValuesMib the size of the cache of decrypted values; 0 disables it
+ * @param administrators the common names of the client certificates that may view and change the keyring
  */
 public record EncryptionSettings(
         List<String> prefixes,
@@ -28,7 +28,6 @@ public record EncryptionSettings(
         int decryptedValuesMib,
         Set<String> administrators) {
 
-    /** What is not configured. */
     public static final EncryptionSettings DEFAULT = new EncryptionSettings(
             List.of("/registry/secrets/"),
             false,

@@ -19,7 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** The key service providers there are, by name. Immutable. */
+/** The available key service providers, by name. Immutable. */
 public final class KeyServiceCatalog {
 
     public static final String PREVIOUS = "previousKeyServices";
@@ -31,9 +31,9 @@ public final class KeyServiceCatalog {
     private final Map<String, KeyEncryptionServiceProvider> providers;
 
     /**
-     * A catalog of these.
+     * Creates a catalog.
      *
-     * @throws IllegalArgumentException if two have one name
+     * @throws IllegalArgumentException if two providers have the same name
      */
     public KeyServiceCatalog(Collection<KeyEncryptionServiceProvider> providers) {
         this.providers = new TreeMap<>();
@@ -47,19 +47,18 @@ public final class KeyServiceCatalog {
         }
     }
 
-    /** The names, in order. */
+    /** Returns the providers' names, sorted. */
     public List<String> names() {
         return List.copyOf(providers.keySet());
     }
 
-    /** The provider of this name. */
     public Optional<KeyEncryptionServiceProvider> find(String name) {
         return Optional.ofNullable(providers.get(name));
     }
 
     /**
-     * Reads which service a section of a configuration means: {@code provider}, {@code timeout}, and that provider's
-     * options, whose values only {@link #open} checks.
+     * Parses a key service's section of the configuration: {@code provider}, {@code timeout}, and that provider's
+     * options. The options' values are not validated until {@link #open}.
      */
     public KeyServiceSettings settings(YamlSection section) throws InvalidConfigException {
         String name = section.text(PROVIDER);
@@ -80,7 +79,7 @@ public final class KeyServiceCatalog {
             }
         }
         for (KeyServiceOption option : provider.options()) {
-            // Options have no types, but a boolean shows by its default.
+            // Options are untyped, so a boolean option is recognized by its default value.
             if ("true".equals(option.defaultValue()) || "false".equals(option.defaultValue())) {
                 given.computeIfPresent(option.name(), (key, text) -> YamlScalars.bool(text));
             }
@@ -95,9 +94,9 @@ public final class KeyServiceCatalog {
     }
 
     /**
-     * Opens the service that {@code settings} name; asks it nothing.
+     * Creates the client of the configured key service, without contacting the service.
      *
-     * @throws KeyServiceException REFUSED if there is no such provider, or if it refuses an option
+     * @throws KeyServiceException REFUSED if the provider is unknown, or rejects an option
      */
     public KeyEncryptionService open(KeyServiceSettings settings) throws KeyServiceException {
         KeyEncryptionServiceProvider provider = find(settings.provider())
@@ -107,7 +106,7 @@ public final class KeyServiceCatalog {
                                 + String.join(", ", names()) + ")"));
         KeyEncryptionService service = provider.open(
                 new KeyServiceConfig(settings.options(), settings.timeout().toMillis()));
-        // A call may make several requests, and the service's own timeout gives the better message.
+        // The outer deadline is generous: a call may make several requests, whose own timeouts give better messages.
         return new TimedKeyService(
                 service, provider.name(), settings.timeout().multipliedBy(4).plusSeconds(10));
     }
@@ -122,7 +121,7 @@ public final class KeyServiceCatalog {
         return new KeyServiceSettings(current.provider(), current.options(), current.timeout(), List.copyOf(previous));
     }
 
-    /** Opens a service together with its previous ones. */
+    /** Opens the current key service, and the previous ones that it replaces. */
     public KeyServices openAll(KeyServiceSettings settings) throws KeyServiceException {
         KeyServices.Named current = new KeyServices.Named(settings.provider(), open(settings));
         List<KeyServices.Named> previous = new ArrayList<>();

@@ -5,11 +5,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Which key service, and what its provider needs to open it.
+ * Selects a key service's provider, and holds the settings for opening the service.
  *
- * @param options as written, by name
- * @param timeout for one call
- * @param previous the services that it replaces, which only unwrap
+ * @param options the provider's options by name, as written in the configuration
+ * @param timeout the timeout of one call
+ * @param previous the services that this one replaces, which are kept for unwrapping
  */
 public record KeyServiceSettings(
         String provider, Map<String, String> options, Duration timeout, List<KeyServiceSettings> previous) {

@@ -9,7 +9,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The key service that wraps, and earlier ones that only unwrap. Thread-safe. */
+/** The current key service, which wraps data keys, and previous ones, which only unwrap them. Thread-safe. */
 public record KeyServices(Named current, List<Named> previous) implements AutoCloseable {
 
     private static final int PROBE_BYTES = 32;
@@ -18,7 +18,7 @@ public record KeyServices(Named current, List<Named> previous) implements AutoCl
 
     public record Named(String provider, KeyEncryptionService service) {
 
-        /** Whether it unwraps this key now. */
+        /** Returns whether this service can unwrap the key now. {@code wrappedBy} is the provider that wrapped it. */
         public boolean unwraps(String wrappedBy, WrappedKey wrapped, byte[] context) {
             if (!provider.equals(wrappedBy)) {
                 return false;
@@ -36,7 +36,7 @@ public record KeyServices(Named current, List<Named> previous) implements AutoCl
         return new KeyServices(new Named(provider, service), List.of());
     }
 
-    /** Tries every service of the provider, since key IDs are not unique among them. */
+    /** Tries each service whose provider is {@code wrappedBy}, since a key ID does not identify the service. */
     public byte[] unwrap(String wrappedBy, WrappedKey wrapped, byte[] context) throws KeyServiceException {
         KeyServiceException failure = null;
         for (Named each : all()) {
@@ -45,7 +45,7 @@ public record KeyServices(Named current, List<Named> previous) implements AutoCl
                     return each.service.unwrap(wrapped, context);
                 }
             } catch (KeyServiceException e) {
-                // A service that is down may have the key, so the key must not count as lost.
+                // Prefer any other failure to WRONG_KEY: a service that is down may still have the key.
                 if (failure == null || failure.kind() == KeyServiceException.Kind.WRONG_KEY) {
                     failure = e;
                 }
@@ -60,7 +60,7 @@ public record KeyServices(Named current, List<Named> previous) implements AutoCl
                                 + "'. Add that service to previousKeyServices");
     }
 
-    /** Fails unless every service wraps a new key, and unwraps it again. */
+    /** Checks that every key service can wrap a random secret, and unwrap it again. */
     public void probe() throws KeyServiceException {
         byte[] secret = new byte[PROBE_BYTES];
         RANDOM.nextBytes(secret);

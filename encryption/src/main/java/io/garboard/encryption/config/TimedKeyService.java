@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Enforces a deadline where the timeout of a key service does not reach: a key, token or CA file on a dead mount, or a
- * plug-in that hangs. Thread-safe.
+ * Puts a deadline on every call to a key service, to cover hangs that the service's own timeout misses: reading a key,
+ * token or CA file on a dead mount, or a stuck plug-in. Thread-safe.
  */
 final class TimedKeyService implements KeyEncryptionService {
 
@@ -34,7 +34,7 @@ final class TimedKeyService implements KeyEncryptionService {
 
     @Override
     public WrappedKey wrap(byte[] secret, byte[] context) throws KeyServiceException {
-        // The caller may wipe the secret under a call that timed out; that call's result is never used.
+        // After a timeout the caller may wipe the secret while wrap() still runs. That is safe: the result is dropped.
         return call("wrap a key", () -> service.wrap(secret, context));
     }
 
@@ -45,7 +45,7 @@ final class TimedKeyService implements KeyEncryptionService {
             call("unwrap with key " + wrapped.keyId(), () -> secret.complete(service.unwrap(wrapped, context)));
             return secret.join();
         } catch (KeyServiceException e) {
-            // Nobody else wipes a secret that arrives after the deadline.
+            // Wipe a secret that arrives after the deadline, since the caller never receives it.
             var unused = secret.thenAccept(late -> Arrays.fill(late, (byte) 0));
             throw e;
         }
@@ -87,7 +87,7 @@ final class TimedKeyService implements KeyEncryptionService {
     @Override
     public void close() {
         try {
-            // Not subject to the limit on stuck threads: closing may be what releases them.
+            // A new TimedCalls bypasses the limit on stuck threads, since closing the service may release them.
             new TimedCalls("key-service-close").worker().finish(timeout, RuntimeException.class, service);
         } catch (TimeoutException e) {
             LOG.warn("key service '{}' did not close: {}", provider, e.getMessage());

@@ -18,21 +18,20 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The data keys of a cluster, wrapped: what is replicated and stored. An immutable value without secrets.
+ * A cluster's wrapped data keys, as they are replicated and stored. Immutable, and contains no plaintext secrets.
  *
- * <p>New values are written with the active epoch; the others are there to be read. A new data key comes in two steps, so
- * that no member meets a value that it cannot read yet: first {@link #withEpoch} lets every member unwrap it, then
- * {@link #activated} lets them write with it. Every change counts {@code generation} up by one, so that whoever applies a
- * change can refuse one that was made from an outdated keyring.
+ * <p>Each data key is a numbered epoch. New values are encrypted with the active epoch; the others only decrypt. A new
+ * key is introduced in two steps, so that no member sees a value that it cannot decrypt yet: {@link #withEpoch} lets
+ * every member unwrap the key, and then {@link #activated} lets them encrypt with it.
  *
  * @param id stays the same for the keyring's whole life
- * @param generation from 1
- * @param activeEpoch the epoch that new values are written with; it is never retired
- * @param epochs ascending by number, retired ones included
+ * @param generation starts at 1, and increases with each change, so that changes to a stale keyring can be rejected
+ * @param activeEpoch the epoch that encrypts new values; it is never retired
+ * @param epochs in ascending order of number, including retired ones
  */
 public record Keyring(Id id, long generation, int activeEpoch, List<Epoch> epochs) {
 
-    /** The one version of {@code keyring.proto} there is. */
+    /** The only format version of {@code keyring.proto} so far. */
     private static final int FORMAT_VERSION = 1;
 
     public Keyring {
@@ -58,12 +57,11 @@ public record Keyring(Id id, long generation, int activeEpoch, List<Epoch> epoch
         return new Keyring(id, 1, 1, List.of(epoch));
     }
 
-    /** The epoch that new values are written with. */
+    /** Returns the epoch whose data key encrypts new values. */
     public Epoch active() {
         return epoch(activeEpoch).orElseThrow();
     }
 
-    /** The epoch that was added last. */
     public Epoch newest() {
         return epochs.get(epochs.size() - 1);
     }
@@ -78,15 +76,15 @@ public record Keyring(Id id, long generation, int activeEpoch, List<Epoch> epoch
         return Optional.empty();
     }
 
-    /** The epochs in use, oldest first. */
+    /** Returns the epochs that are not retired, oldest first. */
     public List<Epoch> inUse() {
         return epochs.stream().filter(epoch -> !epoch.isRetired()).toList();
     }
 
     /**
-     * This keyring with {@code epoch} as the newest, not active yet.
+     * Returns a copy with {@code epoch} added, but not active yet.
      *
-     * @throws IllegalArgumentException if its number is not one more than the newest's
+     * @throws IllegalArgumentException if its number does not directly follow the newest epoch's
      */
     public Keyring withEpoch(Epoch epoch) {
         if (epoch.number() != newest().number() + 1) {
@@ -99,19 +97,19 @@ public record Keyring(Id id, long generation, int activeEpoch, List<Epoch> epoch
     }
 
     /**
-     * This keyring with new values written with epoch {@code number}.
+     * Returns a copy in which epoch {@code number} encrypts new values.
      *
-     * @throws IllegalArgumentException if it is not in use
+     * @throws IllegalArgumentException if that epoch is unknown or retired
      */
     public Keyring activated(int number) {
         return new Keyring(id, generation + 1, number, epochs);
     }
 
     /**
-     * This keyring with other wrappings of the same seeds.
+     * Returns a copy in which the same seeds (data keys) have new wrappings.
      *
-     * @param provider who wrapped them
-     * @param seeds by epoch; epochs that are not in it, and retired ones, stay as they are
+     * @param provider the name of the key service provider that wrapped them
+     * @param seeds the newly wrapped seeds by epoch; omitted and retired epochs are unchanged
      */
     public Keyring rewrapped(String provider, Map<Integer, WrappedKey> seeds) {
         return changed(epoch -> {
@@ -121,10 +119,10 @@ public record Keyring(Id id, long generation, int activeEpoch, List<Epoch> epoch
     }
 
     /**
-     * This keyring without the seed of epoch {@code number}. There is no way back: values of that epoch, in whatever copy,
-     * cannot be read any more. The caller knows that there are none.
+     * Returns a copy without the data key of epoch {@code number}. This is irreversible: the keyring can no longer
+     * decrypt any value of that epoch, wherever it is stored. The caller must ensure that none is left.
      *
-     * @throws IllegalArgumentException if it is the active one, not there, or retired already
+     * @throws IllegalArgumentException if the epoch is active, unknown or already retired
      */
     public Keyring retired(int number, Instant when) {
         if (number == activeEpoch || inUse().stream().noneMatch(epoch -> epoch.number() == number)) {
@@ -139,7 +137,7 @@ public record Keyring(Id id, long generation, int activeEpoch, List<Epoch> epoch
                 id, generation + 1, activeEpoch, epochs.stream().map(change).toList());
     }
 
-    /** The bytes to replicate and store: {@code keyring.proto}. Equal keyrings give equal bytes. */
+    /** Serializes the keyring as defined in {@code keyring.proto}. Equal keyrings give equal bytes. */
     public byte[] toBytes() {
         KeyringMessage.Builder message = KeyringMessage.newBuilder()
                 .setVersion(FORMAT_VERSION)
@@ -151,9 +149,9 @@ public record Keyring(Id id, long generation, int activeEpoch, List<Epoch> epoch
     }
 
     /**
-     * Reads what {@link #toBytes} wrote.
+     * Parses the output of {@link #toBytes}.
      *
-     * @throws FormatException if it is none, or of a newer version
+     * @throws FormatException if the bytes are not a valid keyring, or have a newer format version
      */
     public static Keyring parse(byte[] bytes) throws FormatException {
         KeyringMessage message;
@@ -184,7 +182,7 @@ public record Keyring(Id id, long generation, int activeEpoch, List<Epoch> epoch
         }
     }
 
-    /** Bytes that are no keyring, or one that a newer version wrote. */
+    /** Thrown if bytes are not a valid keyring, or have a newer format version. */
     public static final class FormatException extends Exception {
 
         @Serial
@@ -196,46 +194,44 @@ public record Keyring(Id id, long generation, int activeEpoch, List<Epoch> epoch
     }
 
     /**
-     * What tells one keyring from every other: 16 random bytes, chosen when it is made.
+     * A keyring's unique ID: 16 random bytes, chosen when the keyring is created.
      *
-     * <p>It stands in the header of every value and is authenticated with it. So a value of another cluster is recognised,
-     * and nobody can have written a value that looks like one of this keyring's before the keyring was there.
+     * <p>The ID is in the authenticated header of every encrypted value. So values of another cluster are recognized,
+     * and no value written before the keyring existed can be mistaken for one of its ciphertexts.
      */
     public record Id(long high, long low) {
 
-        /** Its length in bytes. */
         public static final int SIZE_BYTES = 16;
 
-        /** A new one. */
         public static Id random(SecureRandom random) {
             return new Id(random.nextLong(), random.nextLong());
         }
 
         /**
-         * The id at {@code offset}.
+         * Reads an ID from {@code bytes} at {@code offset}.
          *
-         * @throws IndexOutOfBoundsException if there are fewer than 16 bytes
+         * @throws IndexOutOfBoundsException if fewer than 16 bytes remain
          */
         public static Id read(byte[] bytes, int offset) {
             ByteBuffer buffer = ByteBuffer.wrap(bytes);
             return new Id(buffer.getLong(offset), buffer.getLong(offset + Long.BYTES));
         }
 
-        /** Its 16 bytes, big endian. */
+        /** Returns the ID as 16 bytes, big endian. */
         public byte[] toBytes() {
             return ByteBuffer.allocate(SIZE_BYTES).putLong(high).putLong(low).array();
         }
 
-        /** 32 hexadecimal digits. */
+        /** Returns the ID as 32 hexadecimal digits. */
         @Override
         public String toString() {
             return String.format("%016x%016x", high, low);
         }
     }
 
-    /** What an epoch's seed is used for. Numbers are never reused: they are stored. */
+    /** The key derivation and cipher used with a data key. The numbers are persisted, so never reuse one. */
     public enum Algorithm {
-        /** A key per value by HKDF-Expand with SHA-256 (RFC 5869), used once with AES-256 in GCM (NIST SP 800-38D). */
+        /** Derives a key per salt by HKDF-Expand with SHA-256 (RFC 5869), for AES-256-GCM (NIST SP 800-38D). */
         HKDF_SHA256_AES_256_GCM(1, 32);
 
         private final int number;
@@ -246,26 +242,25 @@ public record Keyring(Id id, long generation, int activeEpoch, List<Epoch> epoch
             this.seedBytes = seedBytes;
         }
 
-        /** What it is called on disk. */
+        /** Returns the number that identifies the algorithm on disk. */
         public int number() {
             return number;
         }
 
-        /** How long a seed is. */
         public int seedBytes() {
             return seedBytes;
         }
     }
 
     /**
-     * One data key of a keyring: the seed that the keys of its values are derived from, wrapped.
+     * One data key of a keyring, in wrapped form. The data key is a seed, from which the values' AES keys are derived.
      *
-     * @param number from 1, in the header of every value
+     * @param number starts at 1, and is stored in the header of every value
      * @param provider the name of the key service provider that wrapped the seed
-     * @param keyId the key that wrapped it; kept after retirement, for error messages
-     * @param wrappedSeed the seed; null once the epoch is retired, since a seed that is gone cannot leak
-     * @param created when it was made, in milliseconds
-     * @param retired when it was retired; null while it is in use
+     * @param keyId the ID of the key that wrapped the seed; kept after retirement, for error messages
+     * @param wrappedSeed null once the epoch is retired, so that the seed can no longer leak
+     * @param created when the epoch was created, with millisecond precision
+     * @param retired when the epoch was retired; null while it is in use
      */
     public record Epoch(
             int number,
@@ -288,7 +283,7 @@ public record Keyring(Id id, long generation, int activeEpoch, List<Epoch> epoch
             }
         }
 
-        /** An epoch in use. */
+        /** Creates an epoch that is not retired. */
         public static Epoch of(
                 int number, Algorithm algorithm, String provider, WrappedKey wrappedSeed, Instant created) {
             return new Epoch(number, algorithm, provider, wrappedSeed.keyId(), wrappedSeed, created, null);
@@ -329,7 +324,7 @@ public record Keyring(Id id, long generation, int activeEpoch, List<Epoch> epoch
             return message.build();
         }
 
-        /** Whether its seed is gone. */
+        /** Returns whether the epoch is retired, which means that its data key has been deleted. */
         public boolean isRetired() {
             return retired != null;
         }

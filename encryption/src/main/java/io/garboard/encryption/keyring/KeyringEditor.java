@@ -20,8 +20,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Makes keyrings and changes of keyrings that need the key service. Every method blocks for as long as the service does
- * and changes nothing but what it returns: the caller replicates that. Used by any number of threads.
+ * Performs the keyring operations that need the key service. They block on the service, and modify no keyring: they
+ * return a new one, which the caller replicates. Thread-safe.
  */
 public final class KeyringEditor {
 
@@ -38,10 +38,10 @@ public final class KeyringEditor {
     private final InstantSource clock;
 
     /**
-     * An editor that wraps with {@code service}.
+     * Creates an editor that wraps data keys with {@code service}.
      *
-     * @param provider the name of the provider that opened it, stored with every seed
-     * @param clock the time of day, for {@link Keyring.Epoch#created}
+     * @param provider the name of the service's provider, which is stored with every wrapped key
+     * @param clock the wall clock, for {@link Keyring.Epoch#created}
      */
     public KeyringEditor(String provider, KeyEncryptionService service, SecureRandom random, InstantSource clock) {
         this(KeyServices.of(provider, service), random, clock);
@@ -59,7 +59,7 @@ public final class KeyringEditor {
         return provider;
     }
 
-    /** Asks the service how it is. */
+    /** Checks the health of the current key service. */
     KeyServiceStatus check() throws KeyServiceException {
         return service.check();
     }
@@ -72,7 +72,7 @@ public final class KeyringEditor {
         return !services.previous().isEmpty();
     }
 
-    /** Wraps random bytes, and unwraps them again. A member whose service unwraps them too has the same key. */
+    /** Wraps random bytes, and verifies the round trip. Any member that can unwrap the result has the same KEK. */
     public WrappedKey probe() throws KeyServiceException {
         byte[] bytes = new byte[ALGORITHM.seedBytes()];
         random.nextBytes(bytes);
@@ -89,10 +89,10 @@ public final class KeyringEditor {
         return services.current().unwraps(provider, probe, PROBE_CONTEXT);
     }
 
-    /** Whether the current service's own key wraps every seed in use. */
+    /** Returns whether every unretired data key is wrapped by the current key service, rather than a previous one. */
     public boolean isOnCurrentService(Keyring keyring) {
         try {
-            // A KMS plugin may unwrap with any key of its account, also with the one that is to be destroyed.
+            // Compare key IDs too: a KMS plugin may unwrap with any key of its account, even one due to be destroyed.
             boolean isAmbiguous = services.previous().stream()
                     .anyMatch(each -> each.provider().equals(provider));
             String keyId = isAmbiguous ? probe().keyId() : null;
@@ -105,7 +105,7 @@ public final class KeyringEditor {
         }
     }
 
-    /** Whether every service denies having the key of some seed. One that is down may have it. */
+    /** Returns whether all key services deny having the KEK for some data key. An outage does not count as a denial. */
     public boolean isKeyLost(Keyring keyring) {
         try {
             for (Keyring.Epoch epoch : keyring.inUse()) {
@@ -119,24 +119,23 @@ public final class KeyringEditor {
         }
     }
 
-    /** A new keyring with a new id and one new seed. */
+    /** Creates a keyring with a random ID and one new data key. */
     public Keyring create() throws KeyServiceException {
         Keyring.Id id = Keyring.Id.random(random);
         return Keyring.first(id, newEpoch(id, 1));
     }
 
-    /** {@code keyring} with a new epoch, not active yet: see {@link Keyring#activated}. */
+    /** Returns a copy of the keyring with a new data key, which is not active yet: see {@link Keyring#activated}. */
     public Keyring addEpoch(Keyring keyring) throws KeyServiceException {
         return keyring.withEpoch(
                 newEpoch(keyring.id(), Math.addExact(keyring.newest().number(), 1)));
     }
 
     /**
-     * {@code keyring} with every seed in use wrapped by the service's current key. All of them, or none: a failure
-     * changes nothing.
+     * Returns a copy of the keyring with every unretired data key rewrapped by the key service's current KEK.
      *
-     * @throws KeyServiceException WRONG_KEY if a seed was wrapped by another provider (see {@link #wrapAgain}); others
-     *     as the service throws them
+     * @throws KeyServiceException WRONG_KEY if another provider wrapped a data key (see {@link #wrapAgain}), or any
+     *     failure of the key service
      */
     public Keyring rewrap(Keyring keyring) throws KeyServiceException {
         Map<Integer, WrappedKey> seeds = new HashMap<>();
@@ -147,10 +146,10 @@ public final class KeyringEditor {
     }
 
     /**
-     * {@code unwrapped}'s keyring with every seed in use wrapped by this service, from the seeds in memory. For a change of
-     * the provider, and for a KEK that was lost while a member still runs.
+     * Returns a copy of the keyring with every unretired data key wrapped by the current key service, from the
+     * plaintext keys in memory. Used to change providers, and to recover from a lost KEK while a member still runs.
      *
-     * @throws KeyServiceException UNAVAILABLE if a seed is not in memory; others as the service throws them
+     * @throws KeyServiceException UNAVAILABLE if a data key is not in memory, or any failure of the key service
      */
     public Keyring wrapAgain(UnwrappedKeyring unwrapped) throws KeyServiceException {
         Keyring keyring = unwrapped.keyring();
@@ -174,10 +173,10 @@ public final class KeyringEditor {
     }
 
     /**
-     * The seed of {@code epoch}, unwrapped: an {@link UnwrappedKeyring.SeedUnwrapper}.
+     * Unwraps the data key of {@code epoch}. Usable as an {@link UnwrappedKeyring.SeedUnwrapper}.
      *
-     * @throws KeyServiceException as the service throws it; WRONG_KEY if no configured provider wrapped it; INVALID_ANSWER if
-     *     it has not the length of a seed
+     * @throws KeyServiceException WRONG_KEY if no configured provider wrapped the key, INVALID_ANSWER if the result has
+     *     the wrong length, or any failure of the key service
      */
     public UnwrappedKeyring.Seed unwrap(Keyring keyring, Keyring.Epoch epoch) throws KeyServiceException {
         byte[] seed = services.unwrap(epoch.provider(), wrapped(epoch), context(keyring.id(), epoch.number()));
@@ -224,8 +223,8 @@ public final class KeyringEditor {
     }
 
     /**
-     * The context that a seed is wrapped with, so that a wrapped seed is good for its own place only:
-     * {@code "garboard seed v1" 0x00 | keyring id (16) | epoch (4, big endian) | algorithm (1)}.
+     * Returns the wrapping context, which binds a wrapped seed to its keyring and epoch: {@code "garboard seed v1" 0x00
+     * | keyring id (16) | epoch (4, big endian) | algorithm (1)}.
      */
     static byte[] context(Keyring.Id id, int epoch) {
         return ByteBuffer.allocate(CONTEXT_LABEL.length + Keyring.Id.SIZE_BYTES + Integer.BYTES + 1)

@@ -17,17 +17,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the replicated keyring unwrapped: has the key service unwrap its seeds, asks regularly how the service is, tries
- * again while it is down, and wipes the seeds when it has been down for too long.
+ * Keeps the replicated keyring's seeds (data keys) unwrapped in memory. It unwraps new ones, polls the key service's
+ * health, retries during an outage, and wipes the seeds if the outage lasts too long.
  *
  * <h2>Threads</h2>
- * {@link #step} asks the key service, so it blocks, and is called by one thread at a time: the one that {@link #start}
- * starts, or a test's, which also turns the clock. All else is called from any thread and never waits for the service.
+ * {@link #step} blocks on the key service, and must be called by one thread at a time: the poller that {@link #start}
+ * creates, or a test. All other methods are thread-safe, and never call the key service.
  *
  * <h2>Failure</h2>
- * A service that is down stops nothing that is unwrapped already, for {@link Settings#keepMillis} after its last good
- * answer. After that all seeds are wiped, and requests get the reason, until it answers again. An answer that is not good
- * (refused, nonsense) does not extend that time.
+ * Unwrapped seeds stay usable for {@link Settings#keepMillis} after the last successful health check. After that all
+ * are wiped, and requests fail with the reason until the service recovers. A refusal or an invalid response does not
+ * extend that time.
  */
 public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoCloseable {
 
@@ -38,33 +38,33 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
     private final LongSupplier clock;
     private volatile Poller poller = Poller.NONE;
 
-    /** Guarded by this; read without by {@link #keyring}. What is unwrapped of it may be nothing. */
+    /** The current keyring, possibly with no key unwrapped. Written under this object's lock, and read without it. */
     private volatile @Nullable UnwrappedKeyring latest;
 
     private volatile boolean expired;
     private volatile boolean opened;
     private volatile @Nullable WrappedKey probe;
 
-    /** Written by {@link #step} alone, as are the next two. */
+    /** Written only by {@link #step}, as are {@link #nextPollMillis} and {@link #failures}. */
     private volatile ServiceHealth health = new ServiceHealth(false, 0, "", null);
 
     private long nextPollMillis = Long.MIN_VALUE;
     private int failures;
 
     /**
-     * How long things take.
+     * The timing of key service polls, and of key expiry.
      *
-     * @param pollMillis between two questions to a service that is well
-     * @param retryMinMillis before the first repetition of a question that failed; doubled with each failure
-     * @param retryMaxMillis the longest pause between repetitions
-     * @param keepMillis how long unwrapped seeds are used after the service last answered well; {@link #FOREVER} for no end
+     * @param pollMillis the interval between health checks of a healthy service
+     * @param retryMinMillis the delay before the first retry; doubles with each failure
+     * @param retryMaxMillis the maximum delay between retries
+     * @param keepMillis how long unwrapped keys are kept after the last successful health check, or {@link #FOREVER}
      */
     public record Settings(long pollMillis, long retryMinMillis, long retryMaxMillis, long keepMillis) {
 
-        /** As {@code keepMillis}: seeds stay in memory however long the service is down. */
+        /** The value of {@code keepMillis} that keeps unwrapped keys in memory however long the service is down. */
         public static final long FOREVER = Long.MAX_VALUE;
 
-        /** Asks every minute, or every 1 to 10 seconds while the service is down. */
+        /** Returns settings that poll the key service every minute, or every 1 to 10 seconds while it is down. */
         public static Settings keepingFor(long keepMillis) {
             // Only a poll renews the keys, so a short limit needs more frequent polls.
             return new Settings(Math.max(1, Math.min(60_000, keepMillis / 2)), 1_000, 10_000, keepMillis);
@@ -79,7 +79,7 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
 
     private static final String NOT_YET = "the key service has not been contacted yet";
 
-    /** What is known of the service. {@code answeredMillis} is the time of the last good answer. */
+    /** The key service's last known state. {@code answeredMillis} is when a health check last succeeded. */
     private record ServiceHealth(
             boolean everAnswered,
             long answeredMillis,
@@ -87,21 +87,21 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
             @Nullable KeyServiceException failure) {}
 
     /**
-     * What is known of the key service, for metrics, {@code /readyz} and {@code keyring status}.
+     * The key service's last known state, for metrics, {@code /readyz} and {@code keyring status}.
      *
-     * @param millisSinceAnswer since it last answered well; empty if it never did
-     * @param currentKeyId the key that it would wrap with now; empty if it never said
-     * @param failure why its last answer was not a good one, with its kind; empty if it was
-     * @param rewrapNeeded whether an epoch is wrapped by another key than the current one, or by another provider
+     * @param millisSinceAnswer the time since the last successful health check; empty if there was none
+     * @param currentKeyId the key that the service wraps with now; empty if it is not known yet
+     * @param failure the kind and message of the service's current failure; empty if there is none
+     * @param rewrapNeeded whether any data key is wrapped by a key or provider other than the current one
      */
     public record ServiceStatus(
             OptionalLong millisSinceAnswer, String currentKeyId, String failure, boolean rewrapNeeded) {}
 
     /**
-     * One without a keyring.
+     * Creates an unwrapper that has no keyring until {@link #accept} is called.
      *
      * @param editor unwraps with the key service
-     * @param monotonicMillis a clock that never goes back, such as {@code System.nanoTime() / 1_000_000}
+     * @param monotonicMillis a monotonic clock, such as {@code System.nanoTime() / 1_000_000}
      */
     public KeyringUnwrapper(KeyringEditor editor, Settings settings, LongSupplier monotonicMillis) {
         this.editor = editor;
@@ -109,7 +109,6 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
         this.clock = monotonicMillis;
     }
 
-    /** For changes of the keyring, by the same key service. */
     public KeyringEditor editor() {
         return editor;
     }
@@ -152,7 +151,7 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
         return health.failure() == null;
     }
 
-    /** Whether the key service has yet to be asked for the active data key. */
+    /** Returns whether the first attempt to unwrap the active data key is still pending. */
     public boolean isPending() {
         UnwrappedKeyring now = latest;
         return health.failure() == null
@@ -162,17 +161,17 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
                                 .isPresent());
     }
 
-    /** The keyring that was accepted last, whatever is unwrapped of it; null without one. */
+    /** Returns the most recently accepted keyring, even if none of its keys is unwrapped; null if there is none. */
     public @Nullable UnwrappedKeyring latest() {
         return latest;
     }
 
-    /** Whether there is a keyring, and this process has never had its active data key. */
+    /** Returns whether there is a keyring, but this process has never unwrapped an active data key. */
     public boolean hasNeverOpened() {
         return !opened && latest != null;
     }
 
-    /** Whether the key service fails, and has not said that it lacks the key for the active data key. */
+    /** Returns whether the key service is failing, unless it has reported WRONG_KEY for the active data key. */
     public boolean isOutage() {
         UnwrappedKeyring now = latest;
         return health.failure() != null
@@ -182,7 +181,7 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
                                 .isEmpty());
     }
 
-    /** The last {@link KeyringEditor#probe}; null without previous services, or while the current one fails. */
+    /** Returns the last {@link KeyringEditor#probe} result; null without previous key services, or if polling fails. */
     public @Nullable WrappedKey probe() {
         return probe;
     }
@@ -207,8 +206,8 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
     }
 
     /**
-     * Takes the keyring that was replicated. What is unwrapped already goes on to be used at once; the rest follows by
-     * {@link #step}. One with a lower generation than the present one of the same id is ignored.
+     * Switches to a newly replicated keyring. Keys that are already unwrapped stay usable, and {@link #step} unwraps
+     * the rest. A keyring with the current ID is ignored unless its generation is higher.
      */
     public void accept(Keyring keyring) {
         synchronized (this) {
@@ -233,7 +232,7 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
         throw failure.orElseGet(() -> new KeyServiceException(UNAVAILABLE, NOT_YET));
     }
 
-    /** Drops the keyring and wipes its seeds: there is no encryption any more. */
+    /** Drops the keyring, and wipes its unwrapped keys. */
     public synchronized void forget() {
         UnwrappedKeyring before = latest;
         latest = null;
@@ -243,8 +242,8 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
     }
 
     /**
-     * Makes {@code next} the one in use, and wipes what only its predecessor used. Callers that hold the predecessor share
-     * the other seeds.
+     * Makes {@code next} the current keyring, and wipes the seeds that only its predecessor used. The other seeds are
+     * shared, so callers that still hold the predecessor can keep using them.
      */
     private synchronized void replace(UnwrappedKeyring next) {
         UnwrappedKeyring before = latest;
@@ -257,7 +256,7 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
         }
     }
 
-    /** Starts a thread that calls {@link #step} whenever it is due. */
+    /** Starts a poller that calls {@link #step} whenever it is due. */
     public synchronized void start(MemberThreads threads) {
         poller = threads.poll("keyring-unwrapper", () -> {
             boolean wasHealthy = isUnwrapping();
@@ -272,10 +271,9 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
     }
 
     /**
-     * Does what is due: asks the service how it is, unwraps what is missing, wipes what has expired. Blocks for as long as
-     * the service does.
+     * Polls the key service if that is due, unwraps missing keys, and wipes expired ones. Blocks on the key service.
      *
-     * @return milliseconds until it should be called again, unless {@link #accept} is called before
+     * @return the milliseconds until the next call is due, unless {@link #accept} is called first
      */
     long step() {
         long startedMillis = clock.getAsLong();
@@ -284,7 +282,7 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
             poll(startedMillis);
         }
         UnwrappedKeyring present = latest;
-        // A previous service may work while the current one does not.
+        // A previous key service may still unwrap keys while the current one is down.
         if (present != null
                 && !present.isComplete()
                 && (health.failure() == null || (editor.hasPreviousServices() && !expired))) {
@@ -311,7 +309,7 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
         }
     }
 
-    /** The service failed, when it was asked how it is or when it should unwrap: ask it again before long. */
+    /** Records a failed health check or unwrap, and schedules a retry with exponential backoff. */
     private void failed(KeyServiceException failure, long nowMillis) {
         long pause = settings.retryMinMillis() << Math.min(failures, 20);
         failures++;
@@ -320,7 +318,7 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
         health = new ServiceHealth(before.everAnswered, before.answeredMillis, before.currentKeyId, failure);
     }
 
-    /** A call to somebody else's code: what it throws against its contract is an invalid answer, and ends no thread. */
+    /** Calls the key service, and turns an unchecked exception into INVALID_ANSWER, so that the poller survives. */
     private static <T> T guarded(ServiceCall<T> call) throws KeyServiceException {
         try {
             return call.call();
@@ -340,7 +338,7 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
         boolean[] down = new boolean[1];
         UnwrappedKeyring tried = UnwrappedKeyring.unwrap(present.keyring(), present, (ring, epoch) -> {
             Optional<KeyServiceException> before = present.failure(epoch.number());
-            // A key that is not there does not come back by asking at once; the next poll asks again.
+            // An immediate retry cannot fix WRONG_KEY, so retry only after the next health check.
             boolean wrongKey = before.isPresent() && before.get().kind() == WRONG_KEY;
             if (down[0] || (wrongKey && !polled)) {
                 return notYet(present, ring, epoch);
@@ -391,7 +389,7 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
         return known.answeredMillis() + settings.keepMillis();
     }
 
-    /** Ends the thread, which interrupts a call in progress, and wipes the seeds. */
+    /** Stops the poller, which interrupts a call in progress, and wipes the unwrapped keys. */
     @Override
     public void close() {
         poller.close();

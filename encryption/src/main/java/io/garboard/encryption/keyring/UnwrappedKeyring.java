@@ -11,11 +11,11 @@ import java.util.concurrent.locks.StampedLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A keyring whose seeds have been unwrapped, as far as the key service could. Immutable but for the wiping of seeds, and
- * used by any number of threads.
+ * A keyring, together with those of its seeds (data keys) that the key service could unwrap. Thread-safe, and immutable
+ * except that seeds can be wiped.
  *
- * <p>A newer keyring of the same id shares the seeds it has in common with this one, so a request that began with this one
- * goes on with it. Wiping is for good: a request that meets a wiped seed gets a typed error.
+ * <p>Generations of one keyring share their common seeds, so a request can finish with the instance that it began with.
+ * Wiping is permanent: a request that needs a wiped seed fails with KEY_UNAVAILABLE.
  */
 public final class UnwrappedKeyring {
 
@@ -31,16 +31,16 @@ public final class UnwrappedKeyring {
         this.failures = Map.copyOf(failures);
     }
 
-    /** A keyring of which nothing is unwrapped yet. */
+    /** Returns an instance in which no data key is unwrapped yet. */
     public static UnwrappedKeyring stillWrapped(Keyring keyring) {
         return new UnwrappedKeyring(keyring, Map.of(), Map.of());
     }
 
     /**
-     * Unwraps what {@code known} does not hold already. Blocks for as long as the service does.
+     * Unwraps the data keys that {@code known} does not already hold. Blocks on the key service.
      *
      * @param known an earlier state of the same keyring, or {@link #stillWrapped}
-     * @return all that could be unwrapped; {@link #failure} says why the rest could not
+     * @return a keyring with every key that could be unwrapped; {@link #failure} gives the reason for each other key
      */
     public static UnwrappedKeyring unwrap(Keyring keyring, UnwrappedKeyring known, SeedUnwrapper unwrapper) {
         Map<Integer, Seed> seeds = new HashMap<>();
@@ -56,53 +56,52 @@ public final class UnwrappedKeyring {
         return new UnwrappedKeyring(keyring, seeds, failures);
     }
 
-    /** Where seeds come from; {@link KeyringEditor#unwrap} in general. */
+    /** Unwraps one data key. Usually implemented by {@link KeyringEditor#unwrap}. */
     public interface SeedUnwrapper {
-        /** The seed of {@code epoch}; blocks. */
+        /** Returns the unwrapped data key of {@code epoch}. May block. */
         Seed unwrap(Keyring keyring, Keyring.Epoch epoch) throws KeyServiceException;
     }
 
-    /** Has the unwrapped keyring of now, or knows why there is none. Any thread; nothing blocks. */
+    /** Supplies the current unwrapped keyring, or the reason why there is none. Thread-safe and non-blocking. */
     public interface Source {
 
-        /** What values are encrypted and decrypted with, for one request; null if nothing of it is unwrapped. */
+        /** Returns the keyring to use for one request, or null if no data key is unwrapped. */
         @Nullable
         UnwrappedKeyring keyring();
 
-        /** Why there is none, in a sentence for whoever asked. */
+        /** Returns why {@link #keyring()} is null, as text for an error message. */
         String reason();
 
-        /** Whether what is missing may be there in a moment, so that waiting is better than failing. */
+        /** Returns whether missing keys may be unwrapped shortly, so that a request should wait rather than fail. */
         boolean isUnwrapping();
     }
 
-    /** The keyring that this is the unwrapped form of. */
     public Keyring keyring() {
         return keyring;
     }
 
-    /** The epoch's seed, if it was unwrapped; it may be wiped at any time. */
+    /** Returns the epoch's data key, if it was unwrapped. It may be wiped at any time. */
     public Optional<Seed> seed(int epoch) {
         return Optional.ofNullable(seeds.get(epoch));
     }
 
-    /** Why the epoch's seed was not unwrapped; empty if it was, or if nobody has tried. */
+    /** Returns why the epoch's data key could not be unwrapped; empty if it was, or if no attempt was made. */
     public Optional<KeyServiceException> failure(int epoch) {
         return Optional.ofNullable(failures.get(epoch));
     }
 
-    /** Whether every epoch in use is unwrapped. */
+    /** Returns whether every unretired data key is unwrapped. */
     public boolean isComplete() {
         return keyring.inUse().stream().allMatch(epoch -> isUnwrapped(epoch.number()));
     }
 
-    /** Whether values of this epoch can be read. */
+    /** Returns whether the epoch's data key is unwrapped, and has not been wiped. */
     public boolean isUnwrapped(int epoch) {
         Seed seed = seeds.get(epoch);
         return seed != null && !seed.isWiped();
     }
 
-    /** Whether values of any epoch can be read. Asked for each value, so it makes nothing. */
+    /** Returns whether at least one data key is usable. Called for every value, so it does not allocate. */
     public boolean isAnyUnwrapped() {
         for (Seed seed : allSeeds) {
             if (!seed.isWiped()) {
@@ -112,17 +111,17 @@ public final class UnwrappedKeyring {
         return false;
     }
 
-    /** The epochs whose values can be read, ascending. */
+    /** Returns the epochs whose data keys are usable, in ascending order. */
     public List<Integer> unwrappedEpochs() {
         return seeds.keySet().stream().filter(this::isUnwrapped).sorted().toList();
     }
 
-    /** Overwrites all seeds, also those that other states of this keyring share. */
+    /** Zeroes all unwrapped data keys, including those shared with other generations of this keyring. */
     public void wipe() {
         seeds.values().forEach(Seed::wipe);
     }
 
-    /** Overwrites the seeds that {@code newer}, a later state of the same keyring, does not use any more. */
+    /** Zeroes the unwrapped data keys that {@code newer}, the successor of this keyring, does not share. */
     public void wipeAllBut(UnwrappedKeyring newer) {
         seeds.forEach((epoch, seed) -> {
             if (newer.seeds.get(epoch) != seed) {
@@ -138,10 +137,10 @@ public final class UnwrappedKeyring {
     }
 
     /**
-     * An unwrapped seed, which can be wiped while others use it.
+     * An unwrapped data key, from which the values' AES keys are derived. It can be wiped while other threads use it.
      *
-     * <p>Any number of threads take copies without waiting for each other. Once {@link #wipe} has begun, no copy succeeds:
-     * a half wiped seed would give a key that anybody can compute. Neither {@code toString} nor an exception shows it.
+     * <p>Threads copy the seed without blocking each other. Once {@link #wipe} has begun, no copy succeeds, because a
+     * partly wiped seed would yield a guessable key. The bytes never appear in {@code toString} or in an exception.
      */
     public static final class Seed {
 
@@ -151,22 +150,22 @@ public final class UnwrappedKeyring {
         /** Guarded by the lock. */
         private boolean wiped;
 
-        /** Replaced under the lock. */
+        /** Copy-on-write; updated under the write lock. */
         private volatile List<Runnable> wipeListeners = List.of();
 
         private Seed(byte[] bytes) {
             this.bytes = bytes;
         }
 
-        /** Takes over {@code bytes}: they are wiped with the seed, and nobody else may keep them. */
+        /** Takes ownership of {@code bytes}, which are wiped with the seed. The caller must not keep them. */
         static Seed takeOver(byte[] bytes) {
             return new Seed(bytes);
         }
 
         /**
-         * Copies the seed to the front of {@code target}, which the caller wipes.
+         * Copies the seed to the start of {@code target}, which the caller must wipe.
          *
-         * @return whether it did; not if the seed has been wiped, and then {@code target} holds nothing of use
+         * @return false if the seed has been wiped, in which case {@code target} must not be used
          */
         public boolean copyTo(byte[] target) {
             long stamp = lock.tryOptimisticRead();
@@ -189,7 +188,6 @@ public final class UnwrappedKeyring {
             return !wiped;
         }
 
-        /** Whether it is gone. */
         public boolean isWiped() {
             long stamp = lock.tryOptimisticRead();
             if (stamp != 0) {
@@ -207,13 +205,12 @@ public final class UnwrappedKeyring {
         }
 
         /**
-         * Has {@code listener} run when this is wiped: on the thread that wipes, once nothing can be taken from this any
-         * more, and before {@link #wipe} returns. For whoever keeps what this seed made readable. To say so again changes
-         * nothing.
+         * Registers a listener for the wiping of this seed, for caches of data that it decrypted. The listener runs on
+         * the wiping thread, after the seed has become unusable and before {@link #wipe} returns. Idempotent.
          *
-         * @return whether it will be; not if the seed has been wiped
+         * @return false if the seed has already been wiped
          */
-        @SuppressWarnings("ReferenceEquality") // a listener that is there already is known by its identity
+        @SuppressWarnings("ReferenceEquality") // registered listeners are compared by identity
         public boolean onWipe(Runnable listener) {
             for (Runnable other : wipeListeners) {
                 if (other == listener) {
@@ -233,7 +230,7 @@ public final class UnwrappedKeyring {
             }
         }
 
-        /** Overwrites it. Wiping twice is harmless. */
+        /** Zeroes the seed, and runs the wipe listeners. Safe to call more than once. */
         public void wipe() {
             long stamp = lock.writeLock();
             try {

@@ -1,9 +1,9 @@
 /**
- * Keyrings: epochs of data keys, each wrapped by a key encryption service.
+ * Keyrings: numbered data keys (epochs), each wrapped by a key service.
  *
- * <p>A {@link io.garboard.encryption.keyring.Keyring} is a value; what changes it are pure functions. Where a change needs
- * the key service, {@link io.garboard.encryption.keyring.KeyringEditor} asks it. {@link
- * io.garboard.encryption.keyring.KeyringUnwrapper} keeps a keyring unwrapped while its key service comes and goes.
+ * <p>A {@link io.garboard.encryption.keyring.Keyring} is immutable, and each change returns a copy.
+ * {@link io.garboard.encryption.keyring.KeyringEditor} makes the changes that need the key service.
+ * {@link io.garboard.encryption.keyring.KeyringUnwrapper} keeps a keyring unwrapped through key service outages.
  */
 @NullMarked
 package io.garboard.encryption.keyring;

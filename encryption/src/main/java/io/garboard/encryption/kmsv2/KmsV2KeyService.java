@@ -25,8 +25,8 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Wraps by Encrypt and Decrypt of a plugin. The API has no associated data, so {@link ContextBinding} binds the context. A
- * call fails at once while nobody listens on the socket, and connects anew with the next one.
+ * Wraps and unwraps secrets with a KMS v2 plugin. The API has no associated data, so {@link ContextBinding} binds the
+ * context. A call fails at once if the plugin is not listening, and the next call reconnects.
  */
 final class KmsV2KeyService implements KeyEncryptionService {
 
@@ -56,7 +56,7 @@ final class KmsV2KeyService implements KeyEncryptionService {
                     .setUid(UUID.randomUUID().toString())
                     .build();
             EncryptResponse response = contract.checked(plugin().encrypt(request));
-            // Not its health: AWS's plugin reports an error for 30 seconds after a Decrypt with a disabled key.
+            // Ignore the health field: AWS's plugin reports an error for 30 s after a Decrypt with a disabled key.
             String current = plugin().status(StatusRequest.getDefaultInstance()).getKeyId();
             if (!response.getKeyId().equals(current) && !response.getKeyId().equals(check().currentKeyId())) {
                 throw new KeyServiceException(
@@ -106,14 +106,14 @@ final class KmsV2KeyService implements KeyEncryptionService {
                 return stored;
             }
         } catch (InvalidProtocolBufferException e) {
-            // Falls through to the same answer as bytes that say something else.
+            // Reported below, like an unknown version or an empty ciphertext.
         }
         throw notAuthentic(wrapped);
     }
 
     /**
-     * Most plugins answer UNKNOWN or INTERNAL to whatever went wrong behind them. One that calls itself healthy in the next
-     * moment could have decrypted, had it had the key.
+     * Classifies a failed Decrypt. Most plugins return UNKNOWN or INTERNAL for any failure, so this method checks the
+     * plugin's health: a healthy plugin that could not decrypt must lack the key.
      */
     private KeyServiceException decryptFailure(WrappedKey wrapped, StatusRuntimeException failure)
             throws KeyServiceException {

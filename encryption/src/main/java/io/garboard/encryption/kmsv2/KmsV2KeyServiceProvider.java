@@ -34,7 +34,7 @@ public final class KmsV2KeyServiceProvider implements KeyEncryptionServiceProvid
             throw options.badValue(ENDPOINT, "unix:///PATH or unix:///@NAME");
         }
         String path = endpoint.substring(SCHEME.length() - 1);
-        // The kernel marks an abstract name by a zero byte in front of it.
+        // Linux marks an abstract socket name with a leading zero byte.
         String address = path.startsWith("/@") ? "\0" + path.substring(2) : path;
         return new KmsV2KeyService(endpoint, PluginChannel.open(endpoint, address), config.timeoutMillis());
     }

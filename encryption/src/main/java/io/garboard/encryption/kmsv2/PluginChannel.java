@@ -13,10 +13,10 @@ import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.concurrent.TimeUnit;
 
-/** A gRPC channel to a unix socket, with the one thread that serves it. Connects when it is used. */
+/** A gRPC channel to a KMS plugin's unix socket, with its own event loop thread. Connects on first use. */
 final class PluginChannel implements AutoCloseable {
 
-    /** The contract ends at 33 KiB; what is larger is nonsense. */
+    /** The response size limit. Valid KMS v2 responses are far smaller, about 34 KiB at most. */
     private static final int MESSAGE_BYTES_MAX = 1 << 20;
 
     private final ManagedChannel channel;
@@ -37,7 +37,7 @@ final class PluginChannel implements AutoCloseable {
         }
         EventLoopGroup thread = new MultiThreadIoEventLoopGroup(
                 1, new DefaultThreadFactory("kms-v2", true), EpollIoHandler.newFactory());
-        // Started now, because a thread shortage during the first call would fail the channel for good.
+        // Start the thread now, because a thread shortage during the first call would break the channel permanently.
         ProcessThreads.retryStart("kms-v2", () -> thread.execute(() -> {}));
         ManagedChannel channel = NettyChannelBuilder.forAddress(new DomainSocketAddress(address))
                 .channelType(EpollDomainSocketChannel.class)
@@ -51,7 +51,7 @@ final class PluginChannel implements AutoCloseable {
         return new PluginChannel(channel, thread);
     }
 
-    /** The channel, told not to wait before it connects again: whoever calls has waited already. */
+    /** Returns the channel with its reconnect backoff reset, because callers already pace their retries. */
     ManagedChannel ready() {
         channel.resetConnectBackoff();
         return channel;

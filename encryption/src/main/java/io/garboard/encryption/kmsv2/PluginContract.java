@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** Holds a plugin's answers against the API's contract, and sorts its errors. Immutable. */
+/** Validates a plugin's responses against the KMS v2 contract, and classifies its errors. Immutable. */
 record PluginContract(String name) {
 
     private static final int CIPHERTEXT_BYTES_MAX = 1024;
@@ -74,7 +74,7 @@ record PluginContract(String name) {
         return new KeyServiceException(INVALID_ANSWER, name + " " + what);
     }
 
-    /** Whether the answer to a Decrypt may mean that the plugin lacks the key, or that the ciphertext is not its own. */
+    /** Whether a failed Decrypt may mean that the plugin lacks the key, or did not produce the ciphertext. */
     boolean mayMeanWrongKey(StatusRuntimeException failure) {
         return switch (failure.getStatus().getCode()) {
             case UNKNOWN, INTERNAL, INVALID_ARGUMENT, NOT_FOUND, FAILED_PRECONDITION, DATA_LOSS, OUT_OF_RANGE -> true;
@@ -107,7 +107,7 @@ record PluginContract(String name) {
                 : "";
     }
 
-    /** What a plugin says goes into logs: one line, not endless. */
+    /** Makes a plugin's text safe to log: one line of bounded length. */
     private static String shown(String text) {
         String line = text.replaceAll("\\p{Cntrl}+", " ");
         return line.length() > SHOWN_CHARS_MAX ? line.substring(0, SHOWN_CHARS_MAX) + "…" : line;

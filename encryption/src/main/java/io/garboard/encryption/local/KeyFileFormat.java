@@ -12,15 +12,15 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The text of a key file: a heading, then one line a version, oldest first. Lines that begin with {@code #} are comments.
+ * Reads and writes a key file: a heading, then one line per key version, oldest first. Lines that begin with {@code #}
+ * are comments.
  *
  * <pre>
  * garboard-key-file 1
  * key ID CREATED BASE64
  * </pre>
- *
- * An id is {@code k}, the number of the version, a hyphen and 8 random hexadecimal digits, so that ids of two files differ;
- * CREATED is an instant of ISO 8601, BASE64 32 random bytes. Works on bytes: a key never becomes a String.
+ * ID is {@code k}, the version number, a hyphen and 8 random hexadecimal digits, so that the ids of two files differ.
+ * CREATED is an ISO 8601 instant, and BASE64 encodes 32 random bytes. Keys stay in byte arrays, never in a String.
  */
 final class KeyFileFormat {
 
@@ -30,7 +30,7 @@ final class KeyFileFormat {
 
     private KeyFileFormat() {}
 
-    /** The text, in an array for the caller to wipe. */
+    /** Returns the file's content. The caller must wipe the array. */
     static byte[] write(List<LocalKey> keys) {
         WipedOutput out = new WipedOutput(1 << 16);
         out.writeBytes((HEADING + "\n").getBytes(StandardCharsets.US_ASCII));
@@ -45,9 +45,9 @@ final class KeyFileFormat {
     }
 
     /**
-     * The keys in {@code text}, oldest first.
+     * Returns the keys in {@code text}, oldest first.
      *
-     * @throws IllegalArgumentException if it is no key file, with the line; the message holds no part of a key
+     * @throws IllegalArgumentException if the text is not a valid key file; the message contains no key material
      */
     static List<LocalKey> read(byte[] text) {
         List<LocalKey> keys = new ArrayList<>();
@@ -62,7 +62,7 @@ final class KeyFileFormat {
                 }
                 lineNumber++;
                 int next = end + 1;
-                // Editors and password managers add carriage returns and blanks.
+                // Trim the line, because editors and password managers add carriage returns and spaces.
                 while (start < end && Character.isWhitespace(text[start])) {
                     start++;
                 }
@@ -135,7 +135,7 @@ final class KeyFileFormat {
         } catch (DateTimeParseException e) {
             throw new IllegalArgumentException("line " + lineNumber + " has a bad time of creation (key " + id + ")");
         } catch (IllegalArgumentException e) {
-            // The decoder's message would quote the text.
+            // Drop the cause, because the Base64 decoder's message would quote key material.
             throw new IllegalArgumentException(
                     "line " + lineNumber + " does not hold 32 bytes in base 64 (key " + id + ")");
         } finally {

@@ -16,7 +16,7 @@ record LocalKey(String id, Instant created, WipeableKey key) {
         Arrays.fill(bytes, (byte) 0);
     }
 
-    /** The key itself, not a copy. */
+    /** Returns the key's backing array, not a copy. */
     byte[] bytes() {
         return key.bytes();
     }

@@ -22,13 +22,13 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * A file of key encryption keys: made, extended and read here. The newest version is the last one.
+ * Creates, updates and reads a file of key encryption keys. The newest version is the last one.
  *
- * <p>It is written whole to a temporary file beside it, forced, and renamed, so a crash leaves the old file or the new one.
- * It is refused if anybody but its owner may read or write it, unless root shares it read-only with a group. Whoever loses
- * it loses every value; whoever copies it can read them.
+ * <p>An update writes a temporary file in the same directory, fsyncs it and renames it, so a crash leaves the old file
+ * or the new one. The file is refused if users other than its owner can access it, unless root shares it read-only with
+ * a group. Losing the file loses every encrypted value, and a copy of it can decrypt them all.
  *
- * <p>Changes are made by one process at a time, an operator's command.
+ * <p>Only one process at a time, an operator's command, may change the file.
  */
 public final class LocalKeyFile {
 
@@ -40,7 +40,7 @@ public final class LocalKeyFile {
     private final SecureRandom random;
     private final InstantSource clock;
 
-    /** The file at {@code path}, which need not exist. */
+    /** Creates a handle for the key file at {@code path}, which need not exist. */
     public LocalKeyFile(Path path, SecureRandom random, InstantSource clock) {
         this.path = path;
         this.random = random;
@@ -48,17 +48,16 @@ public final class LocalKeyFile {
     }
 
     /**
-     * Creates the file with one key.
+     * Creates the file with one key, and returns the key's id.
      *
-     * @return the key's id
-     * @throws FileAlreadyExistsException if there is a file already, which is never overwritten
+     * @throws FileAlreadyExistsException if the file exists; it is never overwritten
      */
     public String create() throws IOException {
         List<LocalKey> keys = List.of(newKey(1));
         try {
             Path temporary = writeTemporary(keys);
             try {
-                // A link, unlike a rename, never replaces what is there.
+                // A hard link, unlike a rename, never replaces an existing file.
                 Files.createLink(path, temporary);
             } finally {
                 Files.delete(temporary);
@@ -70,11 +69,7 @@ public final class LocalKeyFile {
         }
     }
 
-    /**
-     * Adds a key, which is the current one from then on. Members notice it when they next look, within seconds.
-     *
-     * @return its id
-     */
+    /** Adds a key, which becomes the current one, and returns its id. Members notice the key within seconds. */
     public String addVersion() throws IOException {
         List<LocalKey> keys = new ArrayList<>(read());
         try {
@@ -86,11 +81,7 @@ public final class LocalKeyFile {
         }
     }
 
-    /**
-     * Removes every key but the current one, for good.
-     *
-     * @return the ids of those that are gone
-     */
+    /** Permanently removes every key but the current one, and returns the ids of the removed keys. */
     public List<String> removeOldVersions() throws IOException {
         List<LocalKey> keys = read();
         try {
@@ -102,11 +93,10 @@ public final class LocalKeyFile {
     }
 
     /**
-     * The keys, oldest first, for the caller to wipe.
+     * Returns the keys, oldest first. The caller must wipe them.
      *
      * @throws NoSuchFileException if there is no file
-     * @throws BadKeyFileException if others may read or write it
-     * @throws BadKeyFileException if it is no key file
+     * @throws BadKeyFileException if the file is not a valid key file, or other users can access it
      */
     List<LocalKey> read() throws IOException {
         checkPermissions();
@@ -137,7 +127,7 @@ public final class LocalKeyFile {
         }
     }
 
-    /** The strictest form in which a Secret volume gives a file to a container that is not root. */
+    /** Whether the file is root's with mode 0440, the strictest that a Secret volume allows a non-root reader. */
     private boolean isSharedByRoot() throws IOException {
         return path.getFileSystem().supportedFileAttributeViews().contains("unix")
                 && Files.getPosixFilePermissions(path).equals(GROUP_READ_ONLY)
@@ -152,14 +142,14 @@ public final class LocalKeyFile {
         Path temporary = writeTemporary(keys);
         try {
             if (path.getFileSystem().supportedFileAttributeViews().contains("unix")) {
-                // Otherwise a rotation by root would lock the server out.
+                // Preserve owner, group and mode, or a rotation by root would lock the server out.
                 for (String attribute : List.of("unix:uid", "unix:gid", "unix:permissions")) {
                     Object value = Files.getAttribute(path, attribute);
                     boolean isUnusedGroup = attribute.equals("unix:gid") && !isSharedByRoot();
                     try {
                         Files.setAttribute(temporary, attribute, value);
                     } catch (FileSystemException e) {
-                        // An owner cannot give a file to a group that it is not in.
+                        // The owner may not belong to the file's group. That matters only if the group has access.
                         if (!isUnusedGroup) {
                             throw e;
                         }
@@ -176,7 +166,7 @@ public final class LocalKeyFile {
         Path temporary = Files.createTempFile(directory(), "." + path.getFileName(), ".tmp");
         byte[] text = KeyFileFormat.write(keys);
         boolean written = false;
-        // createTempFile gives mode 0600 where there are modes.
+        // On POSIX file systems, createTempFile has set mode 0600.
         try {
             Files.write(temporary, text, StandardOpenOption.WRITE, StandardOpenOption.SYNC);
             written = true;
@@ -204,7 +194,7 @@ public final class LocalKeyFile {
         keys.forEach(LocalKey::wipe);
     }
 
-    /** The file is no key file, is damaged, or is accessible to others than its owner. */
+    /** Thrown if a file is not a key file, is corrupt, or is accessible to users other than its owner. */
     public static final class BadKeyFileException extends IOException {
 
         private static final long serialVersionUID = 1;

@@ -18,8 +18,8 @@ import java.util.List;
 import javax.crypto.AEADBadTagException;
 
 /**
- * Wraps with the keys of a file, which is read anew for each call: calls are rare, keys stay in memory for as long as one
- * takes, and a new version or a file that is gone is noticed at once.
+ * Wraps secrets with the keys in a local file, which is read again for each call. Calls are rare, keys stay in memory
+ * only during a call, and a new version or a missing file is noticed at once.
  */
 final class LocalKeyService implements KeyEncryptionService {
 

@@ -1,7 +1,4 @@
-/**
- * Key encryption keys in a file: {@link io.garboard.encryption.local.LocalKeyFile} makes it and adds versions,
- * {@link io.garboard.encryption.local.LocalKeyServiceProvider} uses it.
- */
+/** A key service that keeps its keys in a local file; see {@link io.garboard.encryption.local.LocalKeyFile}. */
 @NullMarked
 package io.garboard.encryption.local;
 

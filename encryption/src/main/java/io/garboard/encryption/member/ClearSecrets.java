@@ -32,8 +32,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds Kubernetes Secrets that are stored outside the encrypted prefixes. It searches all keys at the start and for each status
- * report, and notices the writes of this process's clients in between. Any thread.
+ * Finds Kubernetes Secrets that are stored outside the encrypted prefixes. Searches all keys at startup, after the
+ * prefixes change and for each status report, and inspects the writes of local clients in between. Thread-safe.
  */
 public final class ClearSecrets implements AutoCloseable {
 
@@ -45,9 +45,9 @@ public final class ClearSecrets implements AutoCloseable {
     private static final long INTERVAL_MILLIS = 5_000;
     private static final int KEYS_PER_PAGE = 5_000;
     private static final long PAGE_BYTES = HeapShare.of(64 << 20);
-    /** A Secret can take a megabyte. */
+    /** Pages with values are small, because one Secret can be a megabyte. */
     private static final int VALUES_PER_PAGE = 4;
-    /** Bounds memory and the metric's series. Others are found once these are fixed. */
+    /** Bounds memory and the number of metric series. Further prefixes are reported once these are fixed. */
     private static final int PREFIXES_MAX = 256;
 
     private final Supplier<EncryptionState> state;
@@ -61,10 +61,13 @@ public final class ClearSecrets implements AutoCloseable {
     private volatile @Nullable KvService kv;
     private volatile Poller poller = Poller.NONE;
     private volatile Consumer<List<String>> listener = prefixes -> {};
-    /** As it was at the last search of all keys. */
+    /** The encrypted prefixes at the time of the last search of all keys; null before the first search. */
     private volatile @Nullable Coverage searchedWith;
 
-    /** The Secrets under a dropped prefix are in clear only once the re-encryption has reached them. */
+    /**
+     * The state whose change triggers a full search. Secrets under a former prefix become plaintext only as
+     * re-encryption reaches them, so the end of re-encryption is a change too.
+     */
     private record Coverage(List<ByteString> prefixes, List<ByteString> former, boolean isDecrypting) {
         static Coverage of(EncryptionState state) {
             return new Coverage(
@@ -81,10 +84,10 @@ public final class ClearSecrets implements AutoCloseable {
     }
 
     /**
-     * Starts the search.
+     * Starts the background search.
      *
-     * @param stored returns values as they are stored
-     * @param changed gets the prefixes after each check
+     * @param stored a KV service that returns values without decrypting them
+     * @param changed called after each check with the prefixes that hold unencrypted Secrets
      */
     public void start(KvService stored, MemberThreads threads, Consumer<List<String>> changed) {
         if (enabled) {
@@ -110,7 +113,7 @@ public final class ClearSecrets implements AutoCloseable {
         }
     }
 
-    /** kube-apiserver puts in the success branch. */
+    /** Inspects only the success branch, where kube-apiserver places its puts. */
     void observe(TxnRequest txn, EncryptionRules rules) {
         for (int i = 0; enabled && i < txn.getSuccessCount(); i++) {
             observe(txn.getSuccess(i).getRequestPut(), rules);
@@ -129,7 +132,7 @@ public final class ClearSecrets implements AutoCloseable {
 
     long poll() throws InterruptedException {
         try {
-            // Before the first keyring, the configured prefixes are about to be encrypted.
+            // Skip the check until the first keyring exists: the configured prefixes are about to be encrypted.
             EncryptionState now = state.get();
             if (now.getVersion() > 0) {
                 var unused = check(!Coverage.of(now).equals(searchedWith));
@@ -140,7 +143,7 @@ public final class ClearSecrets implements AutoCloseable {
         return INTERVAL_MILLIS;
     }
 
-    /** The prefixes that hold Secrets in clear. Blocks while it reads all keys. */
+    /** Returns the prefixes that hold unencrypted Secrets. Blocks while it reads all keys. */
     List<String> search() throws IOException, InterruptedException {
         return check(true);
     }
@@ -153,7 +156,7 @@ public final class ClearSecrets implements AutoCloseable {
         Coverage coverage = Coverage.of(state.get());
         KeyPrefixes encrypted = KeyPrefixes.of(coverage.prefixes());
         Set<ByteString> candidates = new HashSet<>(found);
-        // A write may still be in flight, so its prefix is checked twice.
+        // An observed write may still be in flight, so its prefix is checked in two consecutive rounds.
         List<ByteString> written = List.copyOf(suspects);
         candidates.addAll(written);
         candidates.addAll(writtenBefore);
@@ -202,7 +205,7 @@ public final class ClearSecrets implements AutoCloseable {
         }
     }
 
-    /** Moves the range past the rows that fail the test. */
+    /** Whether any row in the range passes the test. Advances the range's start past the rows that fail it. */
     private static boolean anyRow(KvService stored, RangeRequest.Builder range, Predicate<KeyValue> test)
             throws IOException, InterruptedException {
         RangeResponse page;

@@ -15,24 +15,24 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decrypts the rows of a list between the engine and the memory that is sent: each is copied out of the engine into an
- * array that all of them use, and put where the answer is put together with its value in clear. Of a row that the engine
- * shows where it lies only the ends are copied, as long as the value in clear is kept: they say which one it is.
+ * Decrypts the rows of a range response on their way from the backend to the response buffer. Each row is copied into a
+ * reused scratch array, and then written to the target with its value decrypted. If the backend exposes a row in place
+ * and its plaintext is cached, only the row's first and last bytes are copied: they identify the cache entry.
  *
- * <p>The first row that cannot be decrypted ends it: {@link #finish} gives the reason, and nothing of the list may be sent.
- * Confined to one thread at a time, and to one from the first row to {@link #finish} or {@link #clear}.
+ * <p>Processing stops at the first row that cannot be decrypted. {@link #finish} then returns the reason, and no row
+ * may be sent. Not thread-safe: one thread must make all calls from the first row to {@link #finish} or {@link #clear}.
  */
 final class DecryptingBuffer implements AnswerBuffer {
 
     private static final int SIZE_BYTES_MIN = 2048;
 
-    /** How much is copied of a row's start: a key, numbers, and the header of its value. */
+    /** The bytes copied from a row's start, to cover the key, the revisions and the ciphertext's header. */
     private static final int START_BYTES = 256;
 
-    /** And of its end: the tag of its value, and a lease. */
+    /** The bytes copied from a row's end, to cover the ciphertext's authentication tag and the lease id. */
     private static final int END_BYTES = 32;
 
-    /** Rows with less than that in between are copied as they are. */
+    /** A row is copied whole if copying only its start and end would save fewer bytes than this. */
     private static final int GAP_BYTES_MIN = 256;
 
     private final AnswerBuffer target;
@@ -40,7 +40,7 @@ final class DecryptingBuffer implements AnswerBuffer {
     private final KeyValueRow row = new KeyValueRow();
     private ByteBuffer stored = ByteBuffer.allocate(0);
 
-    /** Whether there is a row in {@link #stored}, from its start to its position. */
+    /** Whether {@link #stored} holds an unprocessed row, from index 0 to its position. */
     private boolean waiting;
 
     private @Nullable Decryptor decryptor;
@@ -84,7 +84,7 @@ final class DecryptingBuffer implements AnswerBuffer {
         } catch (UnusableValueException e) {
             failure = e;
         } catch (RuntimeException e) {
-            // Whoever reads rows has no part in what is wrong with them.
+            // Rethrown by finish(), because the failure is not that of the backend, which is calling this method.
             broken = e;
         }
     }
@@ -105,9 +105,9 @@ final class DecryptingBuffer implements AnswerBuffer {
     }
 
     /**
-     * Reads a row by its ends.
+     * Parses a row from its first and last bytes alone.
      *
-     * @return what its value is decrypted with; null if that takes more to be known
+     * @return the keyring that decrypts the value, or null if the whole row must be read
      */
     private @Nullable UnwrappedKeyring readEnds(ByteBuffer memory, int offset, int sizeBytes) {
         makeSpace(sizeBytes);
@@ -124,7 +124,7 @@ final class DecryptingBuffer implements AnswerBuffer {
         return failure != null || broken != null;
     }
 
-    /** What was put in since {@link #room} gave room for it. */
+    /** Processes the row, if any, that was written into the buffer that {@link #room} last returned. */
     private void takeStored() {
         if (!waiting) {
             return;
@@ -177,10 +177,10 @@ final class DecryptingBuffer implements AnswerBuffer {
     }
 
     /**
-     * Ends it.
+     * Processes the last row and releases the decryptor.
      *
-     * @return what was wrong with one of the rows; null if all are where they belong
-     * @throws RuntimeException if something is wrong with a row that has nothing to do with its value
+     * @return why a row could not be decrypted, or null if all rows reached the target
+     * @throws RuntimeException if processing a row failed unexpectedly, for example because the row is malformed
      */
     @Nullable
     UnusableValueException finish() {
@@ -211,8 +211,8 @@ final class DecryptingBuffer implements AnswerBuffer {
     }
 
     /**
-     * Takes the answer to the range whose rows come here. If the rules have changed meanwhile, or keys are just being fetched,
-     * it runs {@code readAgain}.
+     * Returns the callback for the range request that fills this buffer. The callback runs {@code readAgain} if the
+     * encryption rules changed during the read, or if the keys are still being unwrapped.
      */
     ResponseCallback<RangeResponse> answerOf(
             EncryptedCall<RangeRequest, RangeResponse> call, EncryptionRules.Source source, Runnable readAgain) {
@@ -235,7 +235,7 @@ final class DecryptingBuffer implements AnswerBuffer {
                     clear();
                     call.retry(unusable, readAgain);
                 } else if (response.getKvsCount() > 0) {
-                    // Too few to be worth a buffer, or sorted or filtered.
+                    // The rows bypassed this buffer (few, sorted or filtered), so the call must decrypt them.
                     call.succeed(response);
                 } else {
                     call.callback.succeed(response);

@@ -7,14 +7,13 @@ import io.garboard.core.task.Supervisor;
 import io.garboard.encryption.member.EncryptionRules.UnusableValueException;
 
 /**
- * A request on its way through encryption, and what takes its answer.
+ * One request passing through the encryption layer, and the callback that decrypts its response.
  *
- * <p>One that concerns secret values is {@link #sendEncrypted sent with its values encrypted}, as often as it takes: anew
- * if the rules changed while it was on its way (then it did nothing), and after a moment if the keys are just being
- * fetched.
+ * <p>A request that involves secret values is {@link #sendEncrypted sent with its values encrypted}. It is retried at
+ * once if it was refused, without effect, because the rules changed, and after a delay if keys are being unwrapped.
  *
- * <p>One that concerns none is {@link #sendPlain sent as it is}. If encryption was turned on meanwhile, what it read may be
- * encrypted all the same, and what it writes may be refused.
+ * <p>Any other request is {@link #sendPlain sent unchanged}. If encryption is turned on while it is in flight, it may
+ * still read encrypted values, and its writes may be refused.
  *
  * @param <Q> the request
  * @param <T> the response
@@ -24,7 +23,7 @@ abstract class EncryptedCall<Q, T> implements ResponseCallback<T> {
     /** Responses with more rows than this come from a read thread, and are decrypted there. */
     static final int LONG_FROM = 32;
 
-    /** So often a request is begun anew, and so often it waits for keys. */
+    /** The maximum number of times that a request is restarted, and also that it waits for keys. */
     static final int ATTEMPTS_MAX = 12;
 
     final RequestContext context;
@@ -36,7 +35,7 @@ abstract class EncryptedCall<Q, T> implements ResponseCallback<T> {
     private boolean plain;
     private int waits;
 
-    /** @param tries how often the request was begun before */
+    /** @param tries the number of earlier attempts at this request */
     EncryptedCall(
             RequestContext context, Q request, EncryptionRules.Source rules, ResponseCallback<T> callback, int tries) {
         this.context = context;
@@ -47,32 +46,30 @@ abstract class EncryptedCall<Q, T> implements ResponseCallback<T> {
         this.sentWith = rules.current();
     }
 
-    /** Whether the request concerns secret values. */
+    /** Whether the request reads or writes values that may be encrypted under the given rules. */
     abstract boolean concerns(EncryptionRules now);
 
     abstract Q encrypt(EncryptionRules now) throws UnusableValueException;
 
-    /** Hands the request on; the outcome comes to this. */
+    /** Sends the request to the underlying service, with this call as its callback. */
     abstract void send(Q sent);
 
     abstract T decrypt(T response, EncryptionRules now) throws UnusableValueException;
 
-    /** The request was refused for a value that has to be encrypted by now: begins it anew. Only a write is. */
+    /** Called when a write was refused because the encryption rules changed. Writes override this to retry. */
     void restart(int nextTries) {
         callback.fail(EtcdError.ENCRYPTION_CHANGED);
     }
 
     /**
-     * The answer to a request that was sent as it is may depend on encrypted values: reads once more if decrypting it does
-     * not help.
-     *
-     * @return whether it does
+     * Called when a request that was sent unchanged may have read encrypted values. Repeats the read if decrypting the
+     * response would not be enough, and returns whether it did.
      */
     boolean readAgain(EncryptionRules now) {
         return false;
     }
 
-    /** Whether the response takes long to decrypt, and the thread that brings it may. */
+    /** Whether the response is large enough to be decrypted on the read thread that delivers it. */
     boolean isLong(T response) {
         return false;
     }
@@ -87,7 +84,7 @@ abstract class EncryptedCall<Q, T> implements ResponseCallback<T> {
         }
     }
 
-    /** {@code now} says that the request concerns no secret values. */
+    /** Sends the request unchanged. Under the rules {@code now}, it must involve no encrypted values. */
     final void sendPlain(EncryptionRules now) {
         sentWith = now;
         plain = true;
@@ -109,7 +106,7 @@ abstract class EncryptedCall<Q, T> implements ResponseCallback<T> {
     }
 
     @Override
-    @SuppressWarnings("ReferenceEquality") // the very rules that it was sent with
+    @SuppressWarnings("ReferenceEquality") // identity shows that the rules have not changed
     public final void succeed(T response) {
         if (plain) {
             EncryptionRules now = rules.current();
@@ -144,13 +141,13 @@ abstract class EncryptedCall<Q, T> implements ResponseCallback<T> {
         callback.succeed(decrypted);
     }
 
-    /** Encryption may have ended since: then what was read may still be encrypted. */
+    /** Returns the rules to decrypt with: the current ones, or those at send time if encryption is now off. */
     private EncryptionRules rulesOfResponse() {
         EncryptionRules now = rules.current();
         return now.isOff() ? sentWith : now;
     }
 
-    /** Runs the task in a moment if the keys are being fetched, and otherwise fails the call. */
+    /** Runs the task after a delay if the keys are still being unwrapped, and otherwise fails the call. */
     final void retry(UnusableValueException failure, Runnable task) {
         if (rules.current().mayPass(failure) && waits < ATTEMPTS_MAX) {
             rules.retryLater(waits++, () -> callback.execute(task));

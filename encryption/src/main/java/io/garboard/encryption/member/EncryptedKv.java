@@ -25,8 +25,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The KV service with values of secret keys encrypted on their way down and decrypted on their way up. Requests that
- * concern no such key pass untouched.
+ * A KV service decorator that encrypts the values of secret keys in requests and decrypts them in responses. Requests
+ * that involve no such key pass through unchanged.
  */
 final class EncryptedKv implements KvService {
 
@@ -52,7 +52,7 @@ final class EncryptedKv implements KvService {
         if (!call.concerns(now)) {
             call.sendPlain(now);
         } else if (request.getIgnoreValue() && now.isReencrypting()) {
-            // The value that stays has to be encrypted anew, which takes a transaction.
+            // The value that ignore_value keeps must be re-encrypted, which takes a transaction.
             TxnRequest alone =
                     TxnRequest.newBuilder().addSuccess(Txns.put(request)).build();
             txn(context, alone, callback.map(Txns::onlyPut), tries);
@@ -98,7 +98,6 @@ final class EncryptedKv implements KvService {
         new RangeCall(context, request, null, callback).start();
     }
 
-    /** Rows go out as they are stored only where nothing is to be decrypted. */
     @Override
     public void range(
             RequestContext context,
@@ -260,7 +259,7 @@ final class EncryptedKv implements KvService {
             return TxnEncryption.decrypt(request, response, now);
         }
 
-        /** A write would have been refused. A read may have been decided by values that are encrypted. */
+        /** Repeats a read-only transaction that may have compared ciphertext. A write would have been refused. */
         @Override
         boolean readAgain(EncryptionRules now) {
             boolean decided = KvService.isReadOnly(request) && TxnEncryption.dependsOnValues(request, now);
@@ -296,7 +295,7 @@ final class EncryptedKv implements KvService {
                 .build();
     }
 
-    @SuppressWarnings("ReferenceEquality") // the very row means that nothing was to be done
+    @SuppressWarnings("ReferenceEquality") // identity shows that nothing was decrypted
     static PutResponse decrypt(PutResponse response, EncryptionRules rules) throws UnusableValueException {
         if (!response.hasPrevKv()) {
             return response;
@@ -322,8 +321,8 @@ final class EncryptedKv implements KvService {
                 : response.toBuilder().clearPrevKvs().addAllPrevKvs(rows).build();
     }
 
-    /** The very list if all are in clear. */
-    @SuppressWarnings("ReferenceEquality") // as above
+    /** Returns the decrypted rows, or the same list instance if none is encrypted. */
+    @SuppressWarnings("ReferenceEquality") // identity shows that nothing was decrypted
     private static List<ByteString> decrypt(List<ByteString> rows, EncryptionRules rules)
             throws UnusableValueException {
         KeyValueRow view = new KeyValueRow();
@@ -343,7 +342,7 @@ final class EncryptedKv implements KvService {
         return plain;
     }
 
-    /** The row itself if it is in clear. */
+    /** Returns the decrypted row, or the same instance if it is not encrypted. */
     static ByteString decrypt(ByteString row, KeyValueRow view, EncryptionRules rules) throws UnusableValueException {
         try (Decryptor decryptor = rules.decryptor()) {
             return decrypt(row, view, rules, decryptor);

@@ -21,7 +21,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** The watch service with events decrypted. It keeps no plaintext: each watcher's events are decrypted as they are sent. */
+/** A watch service decorator that decrypts each watcher's events as they are sent. It queues no plaintext. */
 final class EncryptedWatch implements WatchService {
 
     private final WatchService inner;
@@ -38,16 +38,16 @@ final class EncryptedWatch implements WatchService {
     }
 
     /**
-     * One client's watch stream with events decrypted. Events are taken for secret only if one of the stream's watchers
-     * watches secret keys. A watcher that meets an event which cannot be decrypted is cancelled with the reason: it is
-     * told, rather than left without the event. {@link #poll} and {@link #close} are called by one thread at a time.
+     * Decrypts the events of one client's watch stream, provided that one of its watchers covers secret keys. If an
+     * event cannot be decrypted, its watcher is cancelled with the reason, so that no event is silently lost. Only one
+     * thread at a time may call {@link #poll} and {@link #close}.
      */
     private final class Stream extends ForwardingWatchStream {
 
-        /** Of a key that is still to be fetched, before a watcher is cancelled. */
+        /** How many times a response waits for a data key to be unwrapped before its watcher is cancelled. */
         private static final int WAITS_MAX = 12;
 
-        /** Once the remembered requests take this much, every event is looked at instead. */
+        /** The memory limit for remembered create requests. Beyond it, every event is checked for ciphertext. */
         private static final int CREATED_BYTES_MAX = 512 << 10;
 
         private static final int REQUEST_OVERHEAD_BYTES = 128;
@@ -101,7 +101,8 @@ final class EncryptedWatch implements WatchService {
         }
 
         /**
-         * What comes for a watcher that was cancelled here is not for the client any more; its last response least of all.
+         * Whether to drop the response because this stream has already told the client that its watcher is cancelled.
+         * That includes the underlying stream's confirmation of the cancellation.
          */
         private boolean isForCanceled(WatchResponse response) {
             if (canceled.isEmpty() || !canceled.contains(response.getWatchId())) {
@@ -126,7 +127,7 @@ final class EncryptedWatch implements WatchService {
             return touched;
         }
 
-        @SuppressWarnings("ReferenceEquality") // the very event means that nothing was to be done
+        @SuppressWarnings("ReferenceEquality") // identity shows that nothing was decrypted
         private @Nullable WatchResponse plain(WatchResponse response, boolean waited) {
             EncryptionRules now = rules.current();
             List<ByteString> plain = new ArrayList<>(response.getEventsCount());
@@ -172,8 +173,8 @@ final class EncryptedWatch implements WatchService {
         private static final int KV_TAG = 0x12;
         private static final int PREV_KV_TAG = 0x1a;
 
-        /** The event itself if it is in clear. */
-        @SuppressWarnings("ReferenceEquality") // the very row means that nothing was to be done
+        /** Returns the decrypted event, or the same instance if it has no encrypted value. */
+        @SuppressWarnings("ReferenceEquality") // identity shows that nothing was decrypted
         static ByteString decrypt(ByteString event, EncryptionRules rules) throws UnusableValueException {
             KeyValueRow view = new KeyValueRow();
             int type = 0;
@@ -193,7 +194,7 @@ final class EncryptedWatch implements WatchService {
             } catch (IOException e) {
                 throw new UncheckedIOException("an event is malformed", e);
             }
-            // A deletion's row has no value: it would be refused for being in clear.
+            // Skip the row of a DELETE event: its empty value would be rejected as unencrypted.
             ByteString plainRow = row == null || type != 0 ? row : EncryptedKv.decrypt(row, view, rules);
             ByteString plainPrevious = previous == null ? null : EncryptedKv.decrypt(previous, view, rules);
             return plainRow == row && plainPrevious == previous ? event : encode(type, plainRow, plainPrevious);

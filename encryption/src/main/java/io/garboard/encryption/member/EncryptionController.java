@@ -28,8 +28,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sees to it that the cluster is encrypted as the settings want it. It works where its member leads, one small step after
- * the other, each of them replicated, so a crash or a change of leader loses nothing. Confined to its poller.
+ * Brings the cluster's encryption in line with the settings. Each step does the first thing that is due: adopt new
+ * prefixes, move to a new key service, activate a new epoch, re-encrypt rows, or rotate keys and retire an old epoch.
+ * Only the leader acts, and each step is replicated, so a crash or a leader change loses nothing. Confined to its
+ * poller.
  */
 final class EncryptionController {
 
@@ -37,7 +39,7 @@ final class EncryptionController {
     private static final long IDLE_MILLIS = 200;
     private static final long POLL_MILLIS = 100;
     private static final long TROUBLE_MILLIS = 1_000;
-    /** Each look can take several calls to the key service. */
+    /** The interval between checks for a key service change, each of which can take several service calls. */
     private static final long SERVICE_CHANGE_NANOS = 3_000_000_000L;
 
     private final EncryptionService core;
@@ -53,7 +55,7 @@ final class EncryptionController {
     private long nextKekRotationNanos;
     private long nextServiceChangeNanos = System.nanoTime();
 
-    /** The state version whose audit needs the operator; auditing it again would only repeat the scan. */
+    /** The state version at which rows outside all prefixes still needed an old key. It is not audited again. */
     private long blockedVersion = -1;
 
     EncryptionController(
@@ -76,7 +78,7 @@ final class EncryptionController {
                 System.nanoTime() + settings.rotateKekEvery().toNanos();
     }
 
-    /** Returns the pause before the next attempt, in milliseconds. */
+    /** Runs one step if this member is the leader. Returns the pause before the next attempt, in milliseconds. */
     long attempt() throws InterruptedException {
         if (!core.isLeader()) {
             return IDLE_MILLIS;
@@ -101,7 +103,7 @@ final class EncryptionController {
         }
     }
 
-    /** Does the first thing that is due, and says how long to pause. */
+    /** Performs the first action that is due, and returns the pause before the next step, in milliseconds. */
     private long step()
             throws KeyServiceException, KeyringChangeException, UnusableValueException, IOException,
                     InterruptedException {
@@ -137,7 +139,10 @@ final class EncryptionController {
         return retire(state, keyring);
     }
 
-    /** The first prefixes are encrypted at once, since nothing protects their values; others once members agree. */
+    /**
+     * Whether this member's settings may take effect, which requires that no responding member differs. The first
+     * prefixes are exempt if {@link EncryptionService#encryptsAtOnce}, since nothing protects their values yet.
+     */
     private boolean mayAdoptSettings(EncryptionState state) throws InterruptedException {
         List<String> dissenters = peers.dissenters(peers.ask());
         if (!dissenters.isEmpty() && !dissenters.equals(lastDissenters)) {
@@ -183,7 +188,7 @@ final class EncryptionController {
         return Math.max(1, 1_000L * step.getRowsCount() / settings.rewrittenRowsPerSecond());
     }
 
-    /** Rotates keys without anybody asking, as the settings want it. */
+    /** Rotates the data key, or rewraps the keyring, when the configured interval has elapsed. */
     private void rotateOnSchedule(Keyring keyring)
             throws KeyServiceException, KeyringChangeException, InterruptedException {
         if (!settings.rotateDekEvery().isZero()
@@ -214,7 +219,7 @@ final class EncryptionController {
         return 1;
     }
 
-    /** Whether no row needs the epochs up to {@code lastEpoch}. Restarts re-encryption if that would free them. */
+    /** Whether no row needs the epochs up to {@code lastEpoch}. Restarts re-encryption if it can rewrite such rows. */
     private boolean mayDestroy(EncryptionRules now, int lastEpoch, List<RewrittenRow> pending)
             throws KeyringChangeException, IOException, InterruptedException {
         EpochAudit.Finding finding = audit.run(now, unwrapped(), lastEpoch, pending);
@@ -243,15 +248,15 @@ final class EncryptionController {
     }
 
     /**
-     * Prepares the next step of the re-encryption under way: reads stored rows from the cursor on, and gives those that are
-     * not as the state wants them another value: encrypted, with the active epoch; or in clear, under former prefixes.
+     * Prepares the next step of a re-encryption. Reads stored rows from the cursor on, and computes replacements where
+     * needed: encrypted with the active epoch under secret prefixes, and decrypted under former prefixes.
      */
     private static final class ReencryptionScan {
 
         private static final int ROWS_MAX = 128;
         private static final long BYTES_MAX = 256 * 1024;
         private static final int LOOKED_AT_A_VIEW = 2_000;
-        /** So many rows that need nothing are passed before the cursor is replicated. */
+        /** The most rows that one step scans without finding one to rewrite, before the cursor is replicated. */
         private static final int LOOKED_AT_MAX = 100_000;
 
         private final EncryptionService core;
@@ -268,9 +273,9 @@ final class EncryptionController {
         }
 
         /**
-         * The step that leads on from the state's cursor.
+         * Returns the next step, which starts at the cursor in the replicated state.
          *
-         * @throws UnusableValueException KEYS_UNAVAILABLE: try later
+         * @throws UnusableValueException with KEYS_UNAVAILABLE; the caller should retry later
          * @throws IOException if rows cannot be read
          */
         RewriteRows next(EncryptionRules rules, UnwrappedKeyring keyring) throws UnusableValueException, IOException {
@@ -323,7 +328,7 @@ final class EncryptionController {
             return rows.size() < ROWS_MAX && bytes < BYTES_MAX;
         }
 
-        /** The row as it should be; null if it is. */
+        /** Returns the replacement for the current row, or null if it needs none. */
         private byte @Nullable [] rewritten(EncryptionRules rules, UnwrappedKeyring keyring)
                 throws UnusableValueException {
             if (!rules.isSecret(view)) {
@@ -338,7 +343,7 @@ final class EncryptionController {
             if (plain == null) {
                 return rules.passes(view) ? null : encrypted(keyring);
             }
-            // Also what would pass by now: left as it is, it would be lost with the epoch that it is of.
+            // Re-encrypt even a value that is exempt by now, or it would be lost when its epoch is retired.
             view.read(plain, 0, plain.length);
             return encrypted(keyring);
         }

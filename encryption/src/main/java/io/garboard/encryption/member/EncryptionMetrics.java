@@ -6,7 +6,7 @@ import io.garboard.core.row.Revision;
 import io.garboard.encryption.cipher.ValueCipherException;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Counts what is done to values. Any thread; read at every scrape. */
+/** Counts value encryptions, decryptions and their failures. Thread-safe; read at every metrics scrape. */
 public final class EncryptionMetrics {
 
     private final LongAdder encrypted = new LongAdder();
@@ -53,12 +53,12 @@ public final class EncryptionMetrics {
         return decryptionFailures.sum();
     }
 
-    /** Values that could be neither encrypted nor decrypted for want of a key. */
+    /** Returns how many encryptions and decryptions failed because a data key was unavailable. */
     public long keysMissing() {
         return keysMissing.sum();
     }
 
-    /** Revisions whose values may still be on an old epoch, or in clear. */
+    /** Returns how many revisions the running re-encryption has yet to scan, or 0 if none is running. */
     public static long revisionsLeft(EncryptionState state) {
         Reencryption reencryption = state.getReencryption();
         return !state.hasReencryption() || reencryption.getComplete()
@@ -66,7 +66,7 @@ public final class EncryptionMetrics {
                 : Math.max(0, reencryption.getEndRevision() - reachedRevision(reencryption));
     }
 
-    /** The last revision that a re-encryption has looked at completely. */
+    /** Returns the last revision that a re-encryption has scanned completely. */
     static long reachedRevision(Reencryption reencryption) {
         byte[] cursor = reencryption.getCursor().toByteArray();
         return cursor.length < Long.BYTES ? 0 : Revision.mainOf(cursor) - 1;

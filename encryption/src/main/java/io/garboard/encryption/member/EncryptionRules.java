@@ -19,12 +19,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which values are secret, and how they are encrypted and decrypted, as of one state of the cluster. Immutable, but for
- * keys that are wiped under it; any thread.
+ * Decides which values are secret, and encrypts and decrypts them, for one version of the replicated encryption state.
+ * Values under a secret prefix must be encrypted, unless they predate encryption or are exempt as Kubernetes' own
+ * ciphertext. Values under a former prefix may still be encrypted. Thread-safe and immutable, except that its keys can
+ * be wiped.
  */
 final class EncryptionRules {
 
-    /** What values begin with that Kubernetes has encrypted itself. */
+    /** The prefix of values that kube-apiserver has encrypted itself. */
     static final ByteString KUBERNETES_MARK = ByteString.copyFromUtf8("k8s:enc:");
 
     private final EncryptionState state;
@@ -37,17 +39,17 @@ final class EncryptionRules {
     private final ValueCipher cipher;
     private final EncryptionMetrics metrics;
 
-    /** Has the rules of now. */
+    /** Supplies the current encryption rules. */
     interface Source {
 
-        /** As of what this member has applied. One volatile read. */
+        /** Returns the rules for the state that this member has applied. Costs one volatile read. */
         EncryptionRules current();
 
-        /** Runs {@code retry} after a moment, on another thread. */
+        /** Runs {@code retry} on another thread, after a delay that grows with {@code attempt}. */
         void retryLater(int attempt, Runnable retry);
     }
 
-    /** A value could not be encrypted or decrypted: what the client gets instead of an answer. Never holds a value. */
+    /** Thrown if a value cannot be encrypted or decrypted. The client gets the message, which never has a value. */
     static final class UnusableValueException extends Exception {
 
         @Serial
@@ -60,7 +62,7 @@ final class EncryptionRules {
             this.error = error;
         }
 
-        /** KEYS_UNAVAILABLE, which may pass, or VALUE_UNREADABLE, which does not. */
+        /** Returns KEYS_UNAVAILABLE, which may be transient, or VALUE_UNREADABLE, which is permanent. */
         EtcdError error() {
             return error;
         }
@@ -71,11 +73,11 @@ final class EncryptionRules {
     }
 
     /**
-     * Joins a state and its keys.
+     * Creates the rules for one encryption state.
      *
-     * @param awaited prefixes that will be secret once there is a keyring: nothing can be put there yet
-     * @param keys has the state's keyring unwrapped, or will have
-     * @param replicated the keyring as of what this member has applied when it is asked, which may be later than the state
+     * @param awaited prefixes that become secret once a keyring exists; puts under them cannot succeed until then
+     * @param keys supplies the state's keyring once it is unwrapped
+     * @param replicated supplies the latest keyring that this member has applied, which may be newer than the state
      */
     EncryptionRules(
             EncryptionState state,
@@ -99,7 +101,7 @@ final class EncryptionRules {
         return state;
     }
 
-    /** Whether what is stored reads the same by both. */
+    /** Whether these rules and {@code other} interpret every stored value in the same way. */
     boolean readsAs(EncryptionRules other) {
         return this == other
                 || (state.getSecretPrefixesList().equals(other.state.getSecretPrefixesList())
@@ -113,7 +115,7 @@ final class EncryptionRules {
         return secret.isEmpty() && former.isEmpty() && awaited.isEmpty();
     }
 
-    /** Whether a value that is put there has to be encrypted, now or as soon as that can be done. */
+    /** Whether a value written to this key must be encrypted, even if no keyring exists yet. */
     boolean isSecret(ByteString key) {
         return secret.match(key) || awaited.match(key);
     }
@@ -136,24 +138,23 @@ final class EncryptionRules {
         return isSecret(row) || former.match(row.bytes, row.keyStart, row.keyLength);
     }
 
-    /** Whether stored values are being brought into line. */
     boolean isReencrypting() {
         return state.hasReencryption() && !state.getReencryption().getComplete();
     }
 
-    /** Whether Kubernetes has encrypted the row's value itself, and it is stored as it is. */
+    /** Whether the row's value is exempt from encryption because kube-apiserver has encrypted it itself. */
     boolean passes(KeyValueRow row) {
         return passKubernetes
                 && row.valueLength >= KUBERNETES_MARK.size()
                 && KUBERNETES_MARK.equals(ByteString.copyFrom(row.bytes, row.valueStart, KUBERNETES_MARK.size()));
     }
 
-    /** Whether the row is from before encryption, or Kubernetes' own. */
+    /** Whether the row may be stored unencrypted: it predates encryption, or is exempt as Kubernetes' ciphertext. */
     private boolean mayBePlain(KeyValueRow row) {
         return row.modRevision() <= state.getPlainUntilRevision() || passes(row);
     }
 
-    /** The value to propose in place of {@code value}, for a key that {@link #isSecret(ByteString) is secret}. */
+    /** Returns the value to store in place of {@code value}, for a key that {@link #isSecret(ByteString) is secret}. */
     ByteString encrypt(ByteString key, ByteString value) throws UnusableValueException {
         if (passKubernetes && value.startsWith(KUBERNETES_MARK)) {
             return value;
@@ -161,7 +162,7 @@ final class EncryptionRules {
         UnwrappedKeyring keyring = secret.match(key) ? keys.keyring() : null;
         if (keyring == null) {
             metrics.keyMissing();
-            // Between a keyring that is unwrapped and a state that says what it is for, there is no reason.
+            // The reason is empty if the keyring is already unwrapped but these rules predate it.
             String reason = keys.reason();
             throw new UnusableValueException(
                     EtcdError.KEYS_UNAVAILABLE,
@@ -178,15 +179,14 @@ final class EncryptionRules {
         }
     }
 
-    /** For decrypting many rows, on the thread that calls this; the caller closes it. */
+    /** Returns a decryptor for many rows, confined to the calling thread. The caller closes it. */
     Decryptor decryptor() {
         return cipher.decryptor();
     }
 
     /**
-     * The row with its value in clear, for whoever goes through what is stored: by nothing but what is stored.
-     *
-     * @return null if it is in clear as it is
+     * Returns the decrypted row, or null if it is not encrypted. Bypasses the plaintext cache, so that the result of a
+     * scan depends only on the stored bytes.
      */
     byte @Nullable [] decryptStored(KeyValueRow row) throws UnusableValueException {
         try (Decryptor decryptor = cipher.uncachedDecryptor()) {
@@ -194,11 +194,7 @@ final class EncryptionRules {
         }
     }
 
-    /**
-     * The row with its value in clear, for an answer.
-     *
-     * @return null if it is in clear as it is
-     */
+    /** Returns the encoded row with its value decrypted, or null if the value is not encrypted. */
     byte @Nullable [] decrypt(KeyValueRow row, Decryptor decryptor) throws UnusableValueException {
         UnwrappedKeyring keyring = keyringOf(row);
         if (keyring == null) {
@@ -211,9 +207,8 @@ final class EncryptionRules {
     }
 
     /**
-     * What the row's value is decrypted with; it is then as long as a ciphertext is, at least.
-     *
-     * @return null if it is in clear as it is
+     * Returns the keyring that decrypts the row's value, or null if the value is not encrypted. A non-null result
+     * guarantees that the value has at least the minimum length of a ciphertext.
      */
     @Nullable
     UnwrappedKeyring keyringOf(KeyValueRow row) throws UnusableValueException {
@@ -236,7 +231,7 @@ final class EncryptionRules {
         return keyring;
     }
 
-    /** As {@link #keyringOf}, but null also if there is something wrong with the row or no key for it. */
+    /** Like {@link #keyringOf}, but returns null instead of throwing if the value is invalid or keys are missing. */
     @Nullable
     UnwrappedKeyring keyringIfEncrypted(KeyValueRow row) {
         UnwrappedKeyring keyring = keys.keyring();
@@ -246,7 +241,7 @@ final class EncryptionRules {
         return encrypted ? keyring : null;
     }
 
-    /** Puts the row's value in clear into {@code target}, which has room for it. */
+    /** Decrypts the row's value into {@code target}, which must be large enough. */
     private void decrypt(
             KeyValueRow row, UnwrappedKeyring keyring, Decryptor decryptor, byte[] target, int targetOffset)
             throws UnusableValueException {
@@ -268,8 +263,8 @@ final class EncryptionRules {
     }
 
     /**
-     * Puts the row's value in clear to the position of {@code target}, which has room for it. The caller says with
-     * {@link #countDecrypted} how many there were: to count each of them would have it wait for the copy.
+     * Decrypts the row's value into {@code target}, which must have enough bytes remaining. The caller reports the
+     * total with {@link #countDecrypted}, because an atomic increment per row would stall until the copy completes.
      */
     void decrypt(KeyValueRow row, UnwrappedKeyring keyring, Decryptor decryptor, ByteBuffer target)
             throws UnusableValueException {
@@ -289,10 +284,8 @@ final class EncryptionRules {
     }
 
     /**
-     * As {@link #decrypt(KeyValueRow, UnwrappedKeyring, Decryptor, ByteBuffer)}, by nothing but the value's ends, if it
-     * is in the cache.
-     *
-     * @return whether it was
+     * Copies the row's plaintext from the cache into {@code target}, and returns false on a cache miss. Reads only the
+     * header and the tag of the ciphertext.
      */
     boolean copyCached(KeyValueRow row, UnwrappedKeyring keyring, Decryptor decryptor, ByteBuffer target)
             throws UnusableValueException {
@@ -320,7 +313,7 @@ final class EncryptionRules {
         return unusable(failure, row);
     }
 
-    /** No ciphertext of this keyring, where there has to be one: the cipher knows what it is instead. */
+    /** Returns the cipher's error for a value that should be a ciphertext of this keyring but is not. */
     private UnusableValueException refusal(KeyValueRow row, UnwrappedKeyring keyring) {
         byte[] nowhere = new byte[row.valueLength];
         try (Decryptor decryptor = decryptor()) {
@@ -335,8 +328,8 @@ final class EncryptionRules {
         boolean passing =
                 switch (failure.kind()) {
                     case KEY_UNAVAILABLE -> true;
-                    // No value is stored before the keyring that it was written with. If the epoch is there by now, it
-                    // has not been unwrapped yet; if it is not, there never was such an epoch.
+                    // An epoch is replicated before any value that uses it. So an epoch that is in the replicated
+                    // keyring is merely not unwrapped yet, and any other epoch never existed.
                     case UNKNOWN_EPOCH -> isReplicated(failure.epoch());
                     default -> false;
                 };
@@ -353,12 +346,12 @@ final class EncryptionRules {
                 && keyring.epoch(epoch.getAsInt()).isPresent();
     }
 
-    /** Whether what is missing may be there in a moment. */
+    /** Whether the failure is worth a retry, because the missing key may be unwrapped shortly. */
     boolean mayPass(UnusableValueException failure) {
         return failure.error() == EtcdError.KEYS_UNAVAILABLE && keys.isUnwrapping();
     }
 
-    /** For the client, who asked for it; never for a log. */
+    /** Names the row's key and revision for an error sent to the client. The result must not be logged. */
     private static String describe(KeyValueRow row) {
         return "key \"" + ByteString.copyFrom(row.key()).toStringUtf8() + "\" at revision " + row.modRevision();
     }

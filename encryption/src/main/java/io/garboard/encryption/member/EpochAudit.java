@@ -23,10 +23,10 @@ import java.util.stream.Collectors;
 final class EpochAudit {
     private static final int ROWS_PER_VIEW = 2_000;
 
-    /** What the rows need, in ascending severity. */
+    /** Whether any row still needs the audited data keys, in ascending severity. */
     enum Finding {
         UNUSED,
-        /** Another re-encryption rewrites the rows that need the key. */
+        /** Some rows need the data key, and another re-encryption would rewrite them. */
         NEEDS_REENCRYPTION,
         /** Rows outside all prefixes need the key, and re-encryption does not visit those. */
         OUTSIDE_PREFIXES
@@ -41,7 +41,7 @@ final class EpochAudit {
         this.cipher = cipher;
     }
 
-    /** Looks for rows of the epochs up to {@code lastEpoch}, except those that {@code pending} is about to replace. */
+    /** Scans for rows encrypted with epochs up to {@code lastEpoch}, except those that {@code pending} replaces. */
     Finding run(EncryptionRules rules, UnwrappedKeyring keyring, int lastEpoch, List<RewrittenRow> pending)
             throws IOException, InterruptedException {
         Set<ByteString> replaced =

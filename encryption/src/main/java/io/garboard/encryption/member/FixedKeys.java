@@ -3,7 +3,7 @@ package io.garboard.encryption.member;
 import io.garboard.encryption.keyring.UnwrappedKeyring;
 import org.jspecify.annotations.Nullable;
 
-/** Keys that no key service changes: all are there from the beginning, or none will ever be. */
+/** A keyring source that never changes: either all keys are unwrapped from the start, or none ever will be. */
 record FixedKeys(@Nullable UnwrappedKeyring keyring, String reason) implements UnwrappedKeyring.Source {
 
     @Override

@@ -25,10 +25,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A transaction that depends on encrypted values. They are read first, and the comparisons decided here; then the
- * transaction is sent with those decisions in place of the comparisons, inside another one whose guards make sure that what
- * was read is still so. If it is not, nothing was done, and all is done again. etcd decides the comparisons of nested
- * transactions on the state before the whole, too, so one reading is enough for all.
+ * Runs a transaction that depends on encrypted values, with optimistic concurrency control. It reads the values and
+ * evaluates the comparisons locally. It then sends the transaction with the results in place of those comparisons,
+ * nested in an outer one whose guards check that the values are unchanged. If a guard fails, nothing was written and it
+ * retries. One read is enough, because etcd also evaluates nested comparisons on the state before the outermost
+ * transaction.
  */
 final class GuardedTxn {
 
@@ -39,7 +40,7 @@ final class GuardedTxn {
     private final EncryptionRules.Source rules;
     private int attempts;
 
-    /** @param call the transaction, not sent, and what takes its outcome */
+    /** @param call the unsent transaction and its callback */
     GuardedTxn(EncryptedCall<TxnRequest, TxnResponse> call, KvService inner, EncryptionRules.Source rules) {
         this.call = call;
         this.inner = inner;
@@ -99,7 +100,7 @@ final class GuardedTxn {
         }
     }
 
-    /** One of the two transactions that it takes. */
+    /** One of the two transactions of an attempt: the read of the values, or the guarded request. */
     private abstract class Step extends EncryptedCall<TxnRequest, TxnResponse> {
 
         Step(TxnRequest request, Consumer<TxnResponse> next) {
@@ -122,7 +123,10 @@ final class GuardedTxn {
         }
     }
 
-    /** The transaction with comparisons of encrypted values decided, and values that stay written out. */
+    /**
+     * Returns the transaction with comparisons of encrypted values replaced by their results and, during re-encryption,
+     * with the current value filled into {@code ignore_value} puts.
+     */
     private static TxnRequest decide(TxnRequest request, StoredValues values, EncryptionRules rules) {
         TxnRequest.Builder decided = TxnRequest.newBuilder();
         for (Compare compare : request.getCompareList()) {
@@ -152,7 +156,7 @@ final class GuardedTxn {
         return decided;
     }
 
-    /** Without a value to keep, etcd's answer is that there is no such key; keeping a lease has the same one. */
+    /** Replaces {@code ignore_value} with the value. For a missing key, {@code ignore_lease} yields the same error. */
     private static PutRequest withValue(PutRequest put, @Nullable ByteString value) {
         PutRequest.Builder written = put.toBuilder().setIgnoreValue(false);
         return value == null
@@ -161,19 +165,19 @@ final class GuardedTxn {
     }
 
     /**
-     * Values in clear that a transaction depends on, as of one revision, and the guards under which they are still what
-     * they were. Confined to one thread.
+     * The decrypted values that a transaction depends on, as of one revision, and the guards that detect changes to
+     * them. Confined to one thread.
      *
-     * <p>A guard is as small as the answer allows. One key's comparison is guarded by the key's modification revision. A
-     * range over which a comparison held still holds when keys go, unless all go, so it is guarded by "nothing in it is
-     * newer" and by one of its keys; one over which it did not hold is guarded by a key that broke it.
+     * <p>Guards are as narrow as possible. A comparison of one key is guarded by the key's mod revision. A range
+     * comparison that held survives deletions unless all keys are deleted, so it is guarded by "no key in the range is
+     * newer" and by one of its keys. A range comparison that failed is guarded by a key that made it fail.
      */
     private static final class StoredValues {
 
-        /** The keys of a comparison or of a put; in etcd's form. */
+        /** The key range of a comparison or a put. As in etcd, an empty {@code rangeEnd} means a single key. */
         private record Place(ByteString key, ByteString rangeEnd) {}
 
-        /** A row in clear. */
+        /** A row with its value decrypted. */
         private record Row(ByteString key, ByteString value, long modRevision) {}
 
         private final Set<Place> places = new LinkedHashSet<>();
@@ -181,7 +185,7 @@ final class GuardedTxn {
         private final Set<Compare> guards = new LinkedHashSet<>();
         private long revision;
 
-        /** Everything that {@code request} depends on. */
+        /** Collects the key ranges whose encrypted values {@code request} depends on. */
         static StoredValues of(TxnRequest request, EncryptionRules rules) {
             StoredValues values = new StoredValues();
             values.collect(request, rules);
@@ -208,7 +212,7 @@ final class GuardedTxn {
             }
         }
 
-        /** Reads them all at one revision. */
+        /** Returns a transaction that reads all collected key ranges at one revision. */
         TxnRequest read() {
             TxnRequest.Builder request = TxnRequest.newBuilder();
             for (Place place : places) {
@@ -220,7 +224,7 @@ final class GuardedTxn {
             return request.build();
         }
 
-        /** Takes the response to {@link #read}. */
+        /** Decrypts and stores the rows in the response to {@link #read}. */
         void take(TxnResponse response, EncryptionRules rules) throws UnusableValueException {
             revision = response.getHeader().getRevision();
             KeyValueRow view = new KeyValueRow();
@@ -237,7 +241,7 @@ final class GuardedTxn {
             }
         }
 
-        /** Whether a comparison holds, as etcd decides it; adds what guards the answer. */
+        /** Evaluates a value comparison as etcd does, and adds the guards that keep the result valid. */
         boolean holds(Compare compare) {
             Place place = new Place(compare.getKey(), compare.getRangeEnd());
             List<Row> found = rows.getOrDefault(place, List.of());
@@ -269,7 +273,7 @@ final class GuardedTxn {
             };
         }
 
-        /** The key's value, or null if there is no such key; adds what guards the answer. */
+        /** Returns the key's value, or null if it does not exist, and adds a guard that the key is unchanged. */
         @Nullable
         ByteString value(ByteString key) {
             List<Row> found = rows.getOrDefault(new Place(key, ByteString.EMPTY), List.of());
@@ -277,7 +281,7 @@ final class GuardedTxn {
             return found.isEmpty() ? null : found.get(0).value;
         }
 
-        /** What must hold for the answers given to be right still. */
+        /** Returns the conditions under which the results of {@code holds} and {@code value} remain valid. */
         Set<Compare> guards() {
             return guards;
         }

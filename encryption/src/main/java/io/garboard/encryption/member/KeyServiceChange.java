@@ -14,14 +14,15 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when the keyring may move from a previous key service to the current one. Equal configurations would prove nothing,
- * so each member shows a probe that its own service has wrapped. Methods block on the key service. Thread-safe.
+ * Decides when the keyring may move from a previous key service to the current one: once every member has the same
+ * current key. Equal configurations would not prove that, so each member sends a probe, a test value wrapped by its own
+ * service. Methods block on the key service. Thread-safe.
  */
 final class KeyServiceChange {
 
     private final KeyringEditor editor;
     private final PeerEncryptionPoll peers;
-    /** Spares the key service once the change is done. */
+    /** A keyring known to be wrapped by the current key service, remembered to avoid further service calls. */
     private volatile @Nullable Keyring done;
 
     KeyServiceChange(KeyringEditor editor, PeerEncryptionPoll peers) {
@@ -29,7 +30,7 @@ final class KeyServiceChange {
         this.peers = peers;
     }
 
-    /** Adds this member's probe to what it tells the others. */
+    /** Adds the probe, a test value wrapped by this member's key service, to the status sent to other members. */
     static PeerEncryptionResponse withProbe(PeerEncryptionResponse own, @Nullable WrappedKey probe) {
         return probe == null
                 ? own
@@ -48,7 +49,7 @@ final class KeyServiceChange {
         return !isDone;
     }
 
-    /** Who could not open a keyring that the current service has wrapped. A member that is down is waited for. */
+    /** Returns why members might fail to unwrap with the current key service. An unreachable member is a reason. */
     List<String> obstacles() throws InterruptedException {
         List<MemberAnswer> members = peers.ask();
         List<String> obstacles = new ArrayList<>();
@@ -66,13 +67,13 @@ final class KeyServiceChange {
         return otherKeys(members);
     }
 
-    /** Why the previous services must stay; empty if they may go. */
+    /** Returns why the previous key services must stay configured; empty if they can be removed. */
     List<String> whyNeeded(Keyring keyring) throws InterruptedException {
         if (isPending(keyring)) {
             List<String> obstacles = obstacles();
             return obstacles.isEmpty() ? List.of("the leader has not rewrapped the keyring yet") : obstacles;
         }
-        // The next change may have reached other members first.
+        // Other members may already be configured with yet another key service.
         return otherKeys(peers.ask().stream()
                 .filter(member ->
                         member.answer() != null && !member.answer().getProbe().isEmpty())
@@ -96,7 +97,10 @@ final class KeyServiceChange {
                 && editor.accepts(new WrappedKey(keyId, answer.getProbe().toByteArray()));
     }
 
-    /** Refuses to wrap anything that would lock a member out. If the previous key is lost, nothing is left to protect. */
+    /**
+     * Throws if wrapping with the current key service could lock a member out. The check is skipped if the previous key
+     * is lost, since no member can unwrap the old keyring then.
+     */
     void checkMayWrap(Keyring keyring) throws KeyringChangeException, InterruptedException {
         List<String> obstacles = isPending(keyring) && !editor.isKeyLost(keyring) ? obstacles() : List.of();
         if (!obstacles.isEmpty()) {

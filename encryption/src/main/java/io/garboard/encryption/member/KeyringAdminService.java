@@ -27,9 +27,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Changes the replicated keyring, and what is encrypted with it: what administrators ask for, on whichever member they ask,
- * and what the {@link EncryptionController} finds due. Each change blocks for as long as the key service and the log take.
- * Any thread.
+ * Changes the replicated keyring and the encrypted prefixes, for administrators on any member and for the
+ * {@link EncryptionController}. Each change blocks on the key service and on the Raft proposal. Thread-safe.
  */
 public final class KeyringAdminService {
 
@@ -58,7 +57,7 @@ public final class KeyringAdminService {
         this.report = new KeyringStatusReport(core, unwrapper, peers, clearSecrets, serviceChange);
     }
 
-    /** A change could not be made; nothing was done. The message says why. */
+    /** Thrown if a keyring change failed or timed out. The message says why. */
     public static class KeyringChangeException extends Exception {
 
         private static final long serialVersionUID = 1;
@@ -68,7 +67,7 @@ public final class KeyringAdminService {
         }
     }
 
-    /** The change lost against another one: look again, and make it from what is there now. */
+    /** Thrown if a concurrent change came first. The caller should read the state again and retry. */
     static final class OutdatedException extends KeyringChangeException {
         private static final long serialVersionUID = 1;
 
@@ -77,12 +76,12 @@ public final class KeyringAdminService {
         }
     }
 
-    /** Common names of client certificates that may ask for the rest. */
+    /** Returns the common names of the client certificates that may administer the keyring. */
     public Set<String> administrators() {
         return settings.administrators();
     }
 
-    /** A report on keyring, members, key service and re-encryption, as lines for people. */
+    /** Returns a human-readable report on the keyring, the members, the key service and re-encryption. */
     public String status() throws KeyringChangeException {
         try {
             return report.text();
@@ -91,7 +90,7 @@ public final class KeyringAdminService {
         }
     }
 
-    /** The same report as a JSON object. */
+    /** Returns the report of {@link #status} as a JSON object. */
     public String statusJson() throws KeyringChangeException {
         try {
             return report.json();
@@ -100,13 +99,13 @@ public final class KeyringAdminService {
         }
     }
 
-    /** Wraps the keyring with the key service's current key. Says what was done. */
+    /** Rewraps the keyring with the key service's current key. Returns a message for the operator. */
     public String rotateKek() throws KeyringChangeException {
         Keyring changed = repeat(this::rewrap);
         return "the keyring is wrapped with key " + changed.active().keyId();
     }
 
-    /** Adds a data key, with which everything is written from then on, and rewritten. Says what was done. */
+    /** Adds a data key, which replaces the active one once members have it. Returns a message for the operator. */
     public String rotateDek() throws KeyringChangeException {
         Keyring changed = repeat(this::addEpoch);
         return "epoch " + changed.newest().number()
@@ -137,7 +136,7 @@ public final class KeyringAdminService {
         return new KeyringChangeException("the member is shutting down");
     }
 
-    /** Encrypts what the settings name, and nothing else; makes the keyring if there is none. */
+    /** Makes the configured prefixes the only encrypted ones, and creates the keyring if there is none. */
     void adoptSettings(EncryptionState state) throws KeyServiceException, KeyringChangeException, InterruptedException {
         Keyring present = MemberEncryption.keyringOf(state);
         Keyring keyring = present == null ? editor.create() : present;
@@ -152,7 +151,7 @@ public final class KeyringAdminService {
                 .setAdmitPlain(true));
     }
 
-    /** Wraps the seeds with the key service's current key. */
+    /** Rewraps the seeds of all data keys with the key service's current key, and returns the new keyring. */
     Keyring rewrap() throws KeyServiceException, KeyringChangeException, InterruptedException {
         EncryptionState state = core.state();
         Keyring keyring = presentIn(state);
@@ -168,7 +167,7 @@ public final class KeyringAdminService {
         return next;
     }
 
-    /** Moves the keyring off the previous key services once every member can follow. Returns whether it did. */
+    /** Rewraps the keyring with the new key service once every member can use it. Returns whether it did. */
     boolean changeService(Keyring keyring) throws KeyServiceException, KeyringChangeException, InterruptedException {
         boolean isDue =
                 serviceChange.isPending(keyring) && serviceChange.obstacles().isEmpty();
@@ -178,7 +177,7 @@ public final class KeyringAdminService {
         return isDue;
     }
 
-    /** Adds an epoch, with which nothing is written until it is activated. */
+    /** Adds an epoch, that is, a new data key. No value is encrypted with it until it is activated. */
     Keyring addEpoch() throws KeyServiceException, KeyringChangeException, InterruptedException {
         EncryptionState state = core.state();
         Keyring keyring = presentIn(state);
@@ -192,7 +191,7 @@ public final class KeyringAdminService {
         return next;
     }
 
-    /** Writes values with the newest epoch from now on, and has stored ones rewritten. */
+    /** Makes the newest epoch the one that encrypts new values, and starts re-encrypting the stored ones. */
     void activateNewest(EncryptionState state, Keyring keyring) throws KeyringChangeException, InterruptedException {
         int epoch = keyring.newest().number();
         replace(state, keyring.activated(epoch), true);
@@ -205,7 +204,7 @@ public final class KeyringAdminService {
         LOG.warn("stored values still need an old data key: restarting re-encryption");
     }
 
-    /** Destroys the seed of the oldest epoch. */
+    /** Retires the oldest data key by removing its seed from the keyring. */
     void retireOldest(EncryptionState state, Keyring keyring) throws KeyringChangeException, InterruptedException {
         int epoch = keyring.inUse().get(0).number();
         replace(state, keyring.retired(epoch, Instant.now()), false);
@@ -220,7 +219,7 @@ public final class KeyringAdminService {
         return keyring;
     }
 
-    /** Another keyring for the same keys; with another active epoch, everything is rewritten. */
+    /** Replaces the keyring and keeps the prefixes. {@code rewrite} also starts a re-encryption. */
     private void replace(EncryptionState state, Keyring keyring, boolean rewrite)
             throws KeyringChangeException, InterruptedException {
         propose(changeOf(state, keyring)
@@ -229,7 +228,7 @@ public final class KeyringAdminService {
                 .setStartReencryption(rewrite));
     }
 
-    /** A change of the state to {@code keyring}, without the prefixes. */
+    /** Starts building a change that installs {@code keyring}. The caller adds the prefixes. */
     private EncryptionChange.Builder changeOf(EncryptionState state, Keyring keyring) {
         EncryptionChange.Builder change = EncryptionChange.newBuilder()
                 .setExpectedVersion(state.getVersion())
@@ -250,7 +249,7 @@ public final class KeyringAdminService {
         var unused = await(callback -> core.change(change.build(), callback));
     }
 
-    /** Waits for what comes of a request to the log. */
+    /** Submits a Raft proposal and waits for the resulting encryption state. */
     static EncryptionState await(Consumer<ResponseCallback<EncryptionState>> request)
             throws KeyringChangeException, InterruptedException {
         try {

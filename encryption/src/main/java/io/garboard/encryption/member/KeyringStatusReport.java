@@ -16,7 +16,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What {@code garboard keyring status} shows. Any thread. */
+/** Builds the output of {@code garboard keyring status}. Thread-safe. */
 final class KeyringStatusReport {
 
     private final EncryptionService core;
@@ -38,7 +38,7 @@ final class KeyringStatusReport {
         this.clearSecrets = clearSecrets;
     }
 
-    /** Blocks for as long as members take to answer. */
+    /** Returns the report as text. Blocks while it polls the members and scans the keys. */
     String text() throws InterruptedException {
         EncryptionState state = core.state();
         List<MemberAnswer> members = peers.ask();
@@ -91,7 +91,7 @@ final class KeyringStatusReport {
                                     + "'. Older backups, snapshots and kept copies still need them"
                             : "still needed: " + String.join("; ", reasons)));
         }
-        // The command escapes all else, but cannot tell a newline in a name from the end of a line.
+        // The CLI escapes other control characters, but cannot tell a newline in a name from the end of a line.
         lines.replaceAll(line -> line.replace("\n", "\\n"));
         return String.join("\n", lines) + "\n";
     }
@@ -151,7 +151,7 @@ final class KeyringStatusReport {
         return "key service: " + health + since + rewrap;
     }
 
-    /** Blocks like {@link #text}. */
+    /** Returns the report as JSON. Blocks while it polls the members and scans the keys. */
     String json() throws InterruptedException {
         EncryptionState state = core.state();
         List<MemberAnswer> members = peers.ask();

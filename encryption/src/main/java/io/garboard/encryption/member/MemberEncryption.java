@@ -27,9 +27,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Encryption of one member: follows the replicated state, has the keyring unwrapped, decorates the member, and, where this
- * member leads, sees to it that what is stored is as the settings want it. Also without settings it is there, so that
- * ciphertexts are never taken for values. Any thread.
+ * The encryption layer of one member. It tracks the replicated encryption state, has the keyring unwrapped, decorates
+ * the member's services and, on the leader, brings stored values in line with the settings. It exists even without
+ * settings, so that ciphertext is never returned as a value. Thread-safe.
  */
 public final class MemberEncryption implements EncryptionRules.Source, AutoCloseable {
 
@@ -89,12 +89,12 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
                 new EncryptionController(core, settings, this, keyringAdmin, unwrapper, peers, cipher)::attempt);
     }
 
-    /** A member without {@code --encryption-config}. */
+    /** Creates the encryption layer of a member that has no {@code --encryption-config}. */
     public static MemberEncryption notConfigured(EncryptionService core) {
         return new MemberEncryption(core, null, null, MemberThreads.system());
     }
 
-    /** Starts; the unwrapper has to be started by the caller, and be closed by the caller after this. */
+    /** Starts the encryption layer. The caller starts the unwrapper, and closes it after closing the result. */
     public static MemberEncryption start(
             EncryptionService core, EncryptionSettings settings, KeyringUnwrapper unwrapper, MemberThreads threads) {
         return new MemberEncryption(core, settings, unwrapper, threads);
@@ -108,7 +108,7 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
         return bytes.stream().map(KeyPrefixes::text).toList();
     }
 
-    /** On a loop of the core, or in the constructor. */
+    /** Publishes the rules for a newly applied state. Called by the constructor and on the member's loops. */
     private synchronized void applied(EncryptionState state) {
         if (!state.getKeyring().equals(keyring)) {
             keyring = state.getKeyring();
@@ -121,7 +121,7 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
 
     private void accept(EncryptionState state) {
         if (state.getKeyring().isEmpty()) {
-            // Not at once: requests under way may have read what they need it for.
+            // Wipe the keys only after a delay: requests in flight may still have ciphertext to decrypt.
             timer.executeAfter(TimeUnit.SECONDS.toNanos(FORGET_AFTER_SECONDS), this::forgetIfOff);
             return;
         }
@@ -137,7 +137,7 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
         }
     }
 
-    /** The replicated keyring; null if there is none, or none that can be read. */
+    /** Returns the state's keyring, or null if it has none or the keyring cannot be parsed. */
     static @Nullable Keyring keyringOf(EncryptionState state) {
         try {
             return state.getKeyring().isEmpty()
@@ -163,7 +163,7 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
         timer.executeAfter(TimeUnit.MILLISECONDS.toNanos(1L << Math.min(attempt, 9)), retry);
     }
 
-    /** A row in clear for hashes of the key space, so that these equal etcd's and do not change with the keys. */
+    /** Decrypts a row for key space hashes, so that they equal etcd's and do not change with key rotation. */
     private byte[] plainRow(byte[] row) throws UnreadableRowException {
         EncryptionRules now = current();
         if (now.isOff()) {
@@ -173,7 +173,7 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
             byte[] plain = now.decryptStored(rowViews.get().read(row, 0, row.length));
             return plain == null ? row : plain;
         } catch (UnusableValueException e) {
-            // The text names the key, and goes to the log.
+            // Replace the message, because it names the row's key and would be logged.
             throw new UnreadableRowException(
                     e.error(),
                     e.error() == EtcdError.KEYS_UNAVAILABLE
@@ -182,13 +182,13 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
         }
     }
 
-    /** The member as clients are to see it: its values are encrypted below this and in clear above it. */
+    /** Returns a view of the member for clients, which encrypts the values they write and decrypts those they read. */
     public Member decorate(Member member) {
         return new MemberView(
                 member, new EncryptedKv(member.kv(), this, clearSecrets), new EncryptedWatch(member.watch(), this));
     }
 
-    /** What administrators of the keyring may ask for; null without a configuration. */
+    /** Returns the service for keyring administration, or null if encryption is not configured. */
     public @Nullable KeyringAdminService keyringAdmin() {
         return keyringAdmin;
     }
@@ -201,31 +201,31 @@ public final class MemberEncryption implements EncryptionRules.Source, AutoClose
         return metrics;
     }
 
-    /** Keeps values that were decrypted. */
     public DecryptedValueCache cache() {
         return cache;
     }
 
-    /** Epochs whose seeds are unwrapped in this member's memory. */
+    /** Returns the number of epochs whose seeds are unwrapped in this member's memory. */
     public int unwrappedEpochs() {
         UnwrappedKeyring now = keys.keyring();
         return now == null ? 0 : now.unwrappedEpochs().size();
     }
 
     /**
-     * False with a wrong key or no configuration, and until the first call to the key service ends. An outage leaves the member
-     * ready, because the key service may need this cluster to start.
+     * Whether encryption lets the member report ready. If a keyring exists, this is false with a wrong key or no
+     * configuration, and until the first call to the key service ends. A key service outage leaves the member ready,
+     * because the service may need this cluster to start.
      */
     public boolean isReady() {
         return hasOpenedKeyring() || (unwrapper != null && unwrapper.isOutage());
     }
 
-    /** False until the keyring, if there is one, has been opened once. */
+    /** Whether the keyring has been unwrapped at least once. Also true if there is no keyring. */
     public boolean hasOpenedKeyring() {
         return unwrapper == null ? core.state().getKeyring().isEmpty() : !unwrapper.hasNeverOpened();
     }
 
-    /** What is wrong with the keys, for {@code /readyz}; empty if nothing is. */
+    /** Describes any problem with the encryption keys, for {@code /readyz}; empty if there is none. */
     public String trouble() {
         EncryptionState state = current().state();
         if (state.getSecretPrefixesCount() + state.getFormerPrefixesCount() == 0) {

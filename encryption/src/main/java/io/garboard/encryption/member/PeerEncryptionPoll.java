@@ -21,8 +21,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks all members for their part in encryption, and says what their answers allow: other settings to come into force, a
- * new epoch to become active, an old one to be retired. Any thread, but for {@link #mayActivate}.
+ * Polls all members for their encryption status, and decides from the responses whether new settings may take effect, a
+ * new epoch may become active, or an old one may be retired. Thread-safe, except for {@link #mayActivate}.
  */
 final class PeerEncryptionPoll {
 
@@ -34,7 +34,7 @@ final class PeerEncryptionPoll {
     private String waitingFor = "";
     private long sinceNanos;
 
-    /** @param members as {@link io.garboard.core.service.EncryptionService#ask} */
+    /** @param members polls all members, like {@link io.garboard.core.service.EncryptionService#ask} */
     PeerEncryptionPoll(
             Consumer<Consumer<List<MemberAnswer>>> members, EncryptionSettings settings, LongSupplier nanoClock) {
         this.members = members;
@@ -44,7 +44,7 @@ final class PeerEncryptionPoll {
         this.nanoClock = nanoClock;
     }
 
-    /** Blocks for some seconds at most. Whoever gave no answer is in the list without one. */
+    /** Polls all members, blocking for up to 30 seconds. A member that did not respond has a null response. */
     List<MemberAnswer> ask() throws InterruptedException {
         CompletableFuture<List<MemberAnswer>> answers = new CompletableFuture<>();
         members.accept(answers::complete);
@@ -55,7 +55,7 @@ final class PeerEncryptionPoll {
         }
     }
 
-    /** What other members are told of the keys and settings here. */
+    /** Builds this member's response to a poll: its unwrapped epochs and its encryption settings. */
     static PeerEncryptionResponse ownAnswer(
             @Nullable EncryptionSettings settings, @Nullable UnwrappedKeyring unwrapped) {
         PeerEncryptionResponse.Builder answer = PeerEncryptionResponse.newBuilder();
@@ -74,7 +74,7 @@ final class PeerEncryptionPoll {
         return ByteString.copyFrom(keyring.id().toBytes());
     }
 
-    /** Whether the cluster encrypts what the settings here name. */
+    /** Whether the replicated state already matches this member's encryption settings. */
     boolean isInForce(EncryptionState state) {
         boolean passing = state.getRequiredValueStartsList().contains(EncryptionRules.KUBERNETES_MARK);
         return sameAs(state.getSecretPrefixesList()) && (prefixes.isEmpty() || passing == passKubernetes);
@@ -85,10 +85,9 @@ final class PeerEncryptionPoll {
     }
 
     /**
-     * The members that are configured otherwise, or not at all. What is encrypted is one thing for the whole cluster, and
-     * changes only once all members that answer are configured alike; otherwise every change of leader would be one of the
-     * prefixes. So while configurations are being changed member by member, the old prefixes hold until the last one has
-     * the new ones.
+     * Returns the responding members whose encryption settings differ from this member's, or that have none. The
+     * encrypted prefixes are cluster-wide and change only once this list is empty; otherwise every leader change could
+     * change them. So in a rolling update the old prefixes stay in effect until the last member has the new ones.
      */
     List<String> dissenters(List<MemberAnswer> answers) {
         return answers.stream()
@@ -104,13 +103,13 @@ final class PeerEncryptionPoll {
     }
 
     /**
-     * Whether values may be written with the keyring's newest epoch: once every member can read them that can read those of
-     * today. Confined to the controller's thread.
+     * Whether the keyring's newest epoch may become active, which requires that no member loses the ability to read
+     * values. Confined to the controller's thread.
      *
-     * <p>A member that has the active epoch in memory and not the new one would lose something, so it is waited for as long
-     * as it takes. One that is not reached, or has no key at all, loses nothing: it is waited for a while, so that one
-     * which is just starting finds everything in order, and then not any more. It unwraps the new epoch when it is back,
-     * and answers UNAVAILABLE for secrets until then.
+     * <p>Activation waits indefinitely for this member, and for any that has unwrapped the active epoch but not the new
+     * one. A member that is unreachable or has no key loses nothing, so activation waits for it only for a limited
+     * time, in case it is just starting. It unwraps the new epoch when it returns, and fails requests for secrets with
+     * UNAVAILABLE until then.
      */
     boolean mayActivate(Keyring keyring, List<MemberAnswer> answers) {
         int epoch = keyring.newest().number();
@@ -136,7 +135,7 @@ final class PeerEncryptionPoll {
                 && answer.getUnwrappedEpochsList().contains(epoch);
     }
 
-    /** Who is waited for before the newest epoch becomes active, and why; for people. */
+    /** Returns a human-readable reason for each member that delays the activation of the newest epoch. */
     static List<String> obstaclesToActivation(Keyring keyring, List<MemberAnswer> answers) {
         List<String> obstacles = new ArrayList<>();
         for (MemberAnswer member : answers) {
@@ -149,10 +148,7 @@ final class PeerEncryptionPoll {
         return obstacles;
     }
 
-    /**
-     * The oldest epoch, if no stored value needs it any more, so that its seed may be destroyed; null if there is none
-     * such.
-     */
+    /** Returns the oldest epoch if re-encryption has moved all stored values off it, and otherwise null. */
     static Keyring.@Nullable Epoch retirementCandidate(EncryptionState state, Keyring keyring) {
         boolean complete = state.hasReencryption()
                 && state.getReencryption().getComplete()
@@ -162,9 +158,8 @@ final class PeerEncryptionPoll {
     }
 
     /**
-     * Who may need the {@link #retirementCandidate} epoch all the same, and why; empty if nobody does. For people, too. A
-     * member does if it has an entry in its log, or a snapshot, from before the re-encryption was complete; one that gives
-     * no answer may have one.
+     * Returns a human-readable reason for each member that may still need the {@link #retirementCandidate} epoch: it
+     * has a log entry or a snapshot from before the re-encryption completed, or it did not respond.
      */
     static List<String> obstaclesToRetirement(EncryptionState state, List<MemberAnswer> answers) {
         long completeIndex = state.getReencryption().getCompleteIndex();

@@ -12,17 +12,17 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * The encryption state for rows that come from several backup files. Re-encryption rewrites rows in place without a
- * revision, so each row is stored as it was when its file was written, whatever later files say. Needs no key.
+ * Computes the encryption state for a restore from several backup files, without needing a key. Re-encryption rewrites
+ * rows without a new revision, so later files omit the rewrite, and each row is restored as its own file encrypted it.
  */
 public final class RestoredEncryption {
     private RestoredEncryption() {}
 
     /**
-     * Returns a state under which the rows of all files are readable. If they differ in how they are encrypted, it
+     * Returns a state under which the rows of all files are readable. If the files are encrypted differently, the state
      * restarts re-encryption, which the restored cluster then finishes.
      *
-     * @param states of the files, oldest first
+     * @param states the encryption state of each file, oldest first
      * @param revision the last restored revision
      * @throws IOException if the rows belong to different keyrings
      */
@@ -54,7 +54,7 @@ public final class RestoredEncryption {
         return merged.build();
     }
 
-    /** The newest keyring, plus the retired epochs that earlier rows may need, each in its newest wrapping. */
+    /** Returns the newest keyring plus the retired epochs that earlier rows may need, each as last wrapped. */
     private static Keyring mergeKeyrings(List<EncryptionState> states) throws IOException {
         Keyring newest = parse(states.get(states.size() - 1));
         Map<Integer, Keyring.Epoch> epochs = new TreeMap<>();
@@ -72,13 +72,13 @@ public final class RestoredEncryption {
         return new Keyring(newest.id(), newest.generation() + 1, newest.activeEpoch(), List.copyOf(epochs.values()));
     }
 
-    /** The id of the state's keyring; empty if it has none. */
+    /** Returns the id of the state's keyring; empty if it has none. */
     public static String keyringId(EncryptionState state) {
         Keyring keyring = MemberEncryption.keyringOf(state);
         return keyring == null ? "" : keyring.id().toString();
     }
 
-    /** The oldest epoch that stored values may be of; 0 if nothing is encrypted. */
+    /** Returns the oldest epoch that stored values may be encrypted with, or 0 if nothing is encrypted. */
     public static int oldestEpoch(EncryptionState state) {
         Keyring keyring = MemberEncryption.keyringOf(state);
         return keyring == null ? 0 : keyring.inUse().get(0).number();

@@ -14,15 +14,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A range sorted by value, which only whoever sees the values can do: the member is asked for all that is to be sorted, by
- * key, and what it answers is decrypted, sorted and cut. As in etcd, without a sort order and filters the limit, and one
- * more, holds for what is sorted already; equal values stay in the order of their keys.
+ * Sorts a range by value, which the store cannot do on ciphertext. The rows are fetched in key order, and then
+ * decrypted, sorted and cut to the limit. As in etcd, a request without sort order or filters sorts only the first
+ * {@code limit + 1} keys. Equal values stay in key order.
  *
- * @param request what to ask the member for
+ * @param request the request to send in place of the original
  */
 record SortByValue(RangeRequest original, RangeRequest request) {
 
-    /** How to sort what the request asks for; null if not by value. */
+    /** Returns the sort for a request, or null if the request does not sort rows by value. */
     static @Nullable SortByValue of(RangeRequest original) {
         if (original.getSortTarget() != SortTarget.VALUE || original.getCountOnly()) {
             return null;
@@ -49,7 +49,7 @@ record SortByValue(RangeRequest original, RangeRequest request) {
                 || request.getMaxCreateRevision() != 0;
     }
 
-    /** The answer to the original request, from the member's, decrypted. */
+    /** Builds the response to the original request from the decrypted response to the substitute request. */
     RangeResponse apply(RangeResponse response) {
         List<KeyValueRow> rows = new ArrayList<>(response.getKvsCount());
         response.getKvsList().forEach(row -> rows.add(new KeyValueRow().read(row)));

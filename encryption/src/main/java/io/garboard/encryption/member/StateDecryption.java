@@ -13,7 +13,7 @@ import java.io.IOException;
 import java.security.SecureRandom;
 import org.jspecify.annotations.Nullable;
 
-/** Puts values of a state that was saved in clear, for somebody who has the key. Confined to one thread. */
+/** Decrypts the rows of saved data, such as a snapshot, given access to its key service. Confined to one thread. */
 public final class StateDecryption {
 
     private final @Nullable EncryptionRules rules;
@@ -25,10 +25,10 @@ public final class StateDecryption {
     }
 
     /**
-     * Unwraps the keyring that a state came with.
+     * Unwraps the keyring of a saved encryption state.
      *
-     * @param keys of the key service that wrapped it
-     * @throws IOException if that does not have the key
+     * @param keys accesses the key service that wrapped the keyring
+     * @throws IOException if an epoch cannot be unwrapped
      */
     public static StateDecryption of(EncryptionState state, KeyringEditor keys) throws IOException {
         Keyring keyring = MemberEncryption.keyringOf(state);
@@ -56,9 +56,9 @@ public final class StateDecryption {
     }
 
     /**
-     * A row of table key with its value in clear.
+     * Returns a row of the {@code key} table with its value decrypted.
      *
-     * @throws IOException if the value is damaged
+     * @throws IOException if the value is corrupt
      */
     public byte[] decrypt(byte[] row) throws IOException {
         if (rules == null) {
@@ -74,7 +74,7 @@ public final class StateDecryption {
         }
     }
 
-    /** How many values were encrypted, each as often as it was asked for. */
+    /** Returns how many calls of {@link #decrypt} have decrypted a value. */
     public long decrypted() {
         return decrypted;
     }

@@ -16,14 +16,12 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * What of a transaction, nested ones included, concerns encrypted values, and the same transaction as it goes down and up.
- */
+/** Finds the encrypted values that a transaction involves, at any depth, and converts its request and response. */
 final class TxnEncryption {
 
     private TxnEncryption() {}
 
-    /** Whether any of its operations or comparisons writes, returns or looks at a value that may be encrypted. */
+    /** Whether any operation or comparison of the transaction writes or reads a value that may be encrypted. */
     static boolean touches(TxnRequest request, EncryptionRules rules) {
         for (Compare compare : request.getCompareList()) {
             if (comparesSecret(compare, rules)) {
@@ -59,7 +57,7 @@ final class TxnEncryption {
         return false;
     }
 
-    /** Whether what it does depends on stored values that are encrypted, so that the member alone cannot decide it. */
+    /** Whether executing the transaction needs the plaintext of stored values, which the state machine lacks. */
     static boolean dependsOnValues(TxnRequest request, EncryptionRules rules) {
         for (Compare compare : request.getCompareList()) {
             if (comparesSecret(compare, rules)) {
@@ -86,12 +84,15 @@ final class TxnEncryption {
                 && rules.mayBeEncrypted(compare.getKey(), compare.getRangeEnd());
     }
 
-    /** A value that stays as it is must not stay as an old ciphertext behind the scan's back: it is written anew. */
+    /**
+     * Whether an {@code ignore_value} put must write its value explicitly. During re-encryption it would otherwise copy
+     * an old ciphertext to a new revision, which the re-encryption does not scan.
+     */
     static boolean takesValueOver(PutRequest put, EncryptionRules rules) {
         return put.getIgnoreValue() && rules.isReencrypting() && rules.mayBeEncrypted(put.getKey());
     }
 
-    /** The same transaction with values of secret keys encrypted; its comparisons on values are the caller's concern. */
+    /** Returns the transaction with the values of secret keys encrypted. Comparisons are left to the caller. */
     static TxnRequest encrypt(TxnRequest request, EncryptionRules rules) throws UnusableValueException {
         return request.toBuilder()
                 .clearSuccess()
@@ -119,12 +120,12 @@ final class TxnEncryption {
         return encrypted;
     }
 
-    /** How to sort what comes back; null if the member sorts. */
+    /** Returns the sort to apply after decryption, or null if the store can sort the range itself. */
     private static @Nullable SortByValue sort(RangeRequest range, EncryptionRules rules) {
         return rules.mayBeEncrypted(range.getKey(), range.getRangeEnd()) ? SortByValue.of(range) : null;
     }
 
-    /** The response with values in clear; {@code request} as the client sent it. */
+    /** Returns the response with its values decrypted. {@code request} must be the client's original request. */
     static TxnResponse decrypt(TxnRequest request, TxnResponse response, EncryptionRules rules)
             throws UnusableValueException {
         List<RequestOp> branch = response.getSucceeded() ? request.getSuccessList() : request.getFailureList();

@@ -1,6 +1,6 @@
 /**
- * Encrypts values before they are proposed and decrypts them after they are read, around any member; makes and rotates the
- * keys. {@link io.garboard.encryption.member.MemberEncryption} is the way in.
+ * Decorates a member to encrypt values before they are proposed and to decrypt them after they are read. Also creates
+ * and rotates the keys. The entry point is {@link io.garboard.encryption.member.MemberEncryption}.
  */
 @NullMarked
 package io.garboard.encryption.member;

@@ -31,12 +31,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Wraps with AES-GCM by a key of a keystore: in a token, the key does not leave it. The key id is the key's label, a prefix
- * and a number; the highest number is the current one.
+ * Wraps secrets with AES-GCM, using a key in a keystore. A key in a PKCS#11 token never leaves the token. The key id is
+ * the key's label, a prefix and a number; the highest number marks the current key.
  *
- * <p>A native library knows no time limit, so each call runs in a thread of its own, at most {@link #CALLS_MAX} at once;
- * one that hangs keeps its thread. When there are none left, calls wait for their time and end as UNAVAILABLE; when {@link
- * #WAITING_MAX} wait, further ones are refused as that at once.
+ * <p>Native calls have no timeout, so they run on a pool of {@link #CALLS_MAX} threads, and a call that hangs keeps its
+ * thread. With no thread free, calls queue until they time out as UNAVAILABLE. Once {@link #WAITING_MAX} are queued,
+ * further calls fail as UNAVAILABLE at once.
  */
 final class KeyStoreKeyService implements KeyEncryptionService {
 
@@ -67,7 +67,7 @@ final class KeyStoreKeyService implements KeyEncryptionService {
                         .setNameFormat("keystore")
                         .setDaemon(true)
                         .build());
-        // Started now and kept, so that calls go on while no thread can be started.
+        // Start all threads now, so that calls still work during a later thread shortage.
         pool.prestartAllCoreThreads();
         this.calls = pool;
     }
@@ -94,7 +94,7 @@ final class KeyStoreKeyService implements KeyEncryptionService {
             try {
                 return wrapping().unwrap(key, wrapped.bytes(), context);
             } catch (GeneralSecurityException | ProviderException e) {
-                // Tokens tell damaged bytes in many ways; whether the token works shows in listing its keys, above.
+                // Tokens report corrupt input with various exceptions. The token works, since it just listed its keys.
                 throw new KeyServiceException(
                         WRONG_KEY,
                         "key " + wrapped.keyId() + " of " + opener.name()

@@ -18,23 +18,21 @@ import java.security.Security;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** Reaches the keystore, anew for each call, so that new keys and lost tokens are noticed. */
+/** Opens a keystore. It is reopened for each call, so that new keys and removed tokens are noticed. */
 interface KeyStoreOpener {
 
-    /** Logs in and lists the keys. */
+    /** Logs in and returns the loaded keystore. */
     KeyStore open() throws KeyServiceException, IOException, GeneralSecurityException;
 
-    /** The key of this label. */
     Key key(KeyStore store, String label) throws KeyServiceException, GeneralSecurityException;
 
-    /** The security provider that can use the keys; null for any. */
+    /** Returns the security provider that can use the keys, or null if any provider can. */
     @Nullable
     Provider provider() throws KeyServiceException;
 
-    /** What messages call it. */
+    /** Returns the keystore's name for messages. */
     String name();
 
-    /** A PKCS#12 file. */
     record Pkcs12File(Path file, Pin pin) implements KeyStoreOpener {
 
         @Override
@@ -73,8 +71,8 @@ interface KeyStoreOpener {
     }
 
     /**
-     * A PKCS#11 token, by the JDK's SunPKCS11. The native library is loaded with the first call and stays loaded: one
-     * provider for each configuration file and process, since a library may be initialised only once.
+     * A PKCS#11 token, accessed through the JDK's SunPKCS11. The first call loads the native library. Later calls reuse
+     * the provider, since a library may be initialised only once per process.
      */
     final class Pkcs11Token implements KeyStoreOpener {
 

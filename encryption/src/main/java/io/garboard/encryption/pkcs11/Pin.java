@@ -15,10 +15,10 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** Where the PIN of a token, or the password of a file, comes from. Read anew for each login. */
+/** The source of a token's PIN or a keystore's password: a file or an environment variable, read at each login. */
 record Pin(Optional<Path> file, String variable, UnaryOperator<@Nullable String> environment) {
 
-    /** The PIN, without a line end, for the caller to wipe. */
+    /** Returns the PIN, without the trailing line break of a file. The caller must wipe the array. */
     char[] read() throws KeyServiceException {
         char[] pin = file.isPresent() ? fromFile(file.get()) : fromVariable();
         if (pin.length == 0) {

@@ -34,7 +34,7 @@ public final class Pkcs11KeyServiceProvider implements KeyEncryptionServiceProvi
 
     private final UnaryOperator<@Nullable String> environment;
 
-    /** As the ServiceLoader makes it. */
+    /** Used by {@code ServiceLoader}. */
     public Pkcs11KeyServiceProvider() {
         this(System::getenv);
     }

@@ -10,8 +10,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Gets Vault tokens for a ServiceAccount token. It logs in again instead of renewing, so no maximum TTL ends its access.
- * Thread-safe.
+ * Exchanges a ServiceAccount token for Vault tokens. It logs in again instead of renewing a token, so Vault's maximum
+ * TTL never ends its access. Thread-safe.
  */
 final class KubernetesLogin implements VaultClient.Tokens {
 
@@ -40,7 +40,7 @@ final class KubernetesLogin implements VaultClient.Tokens {
             try {
                 login();
             } catch (KeyServiceException e) {
-                // A login also needs the API server, which the present token does not.
+                // Keep using an unexpired token: unlike a login, it works while kube-apiserver is down.
                 if (token.isEmpty() || ageNanos >= ttlNanos) {
                     throw e;
                 }

@@ -47,7 +47,7 @@ final class TokenRenewal implements AutoCloseable {
     }
 
     private void poll() {
-        // The first request starts the HTTP client's thread.
+        // The first request starts the HTTP client's thread, whose failure must not halt the process.
         Supervisor.setEssential(false);
         try {
             renewIfDue();
@@ -56,7 +56,7 @@ final class TokenRenewal implements AutoCloseable {
         }
     }
 
-    /** Returns the state of the token, to append to the status of the service. */
+    /** Renews the token if due, and returns a description of its state to append to the service's status. */
     String renewIfDue() throws KeyServiceException {
         String current = token.read();
         synchronized (this) {
@@ -92,7 +92,7 @@ final class TokenRenewal implements AutoCloseable {
         status = "; its token is not renewed (no response)";
         HttpResponse<byte[]> answer = client.post("auth/token/renew-self", EMPTY_OBJECT);
         long granted = VaultJson.number(answer.body(), "/auth/lease_duration");
-        // The response repeats the token.
+        // Wipe the response, because it contains the token.
         Arrays.fill(answer.body(), (byte) 0);
         if (answer.statusCode() != 200) {
             status = "; its token is not renewed (status " + answer.statusCode() + ")";

@@ -32,20 +32,20 @@ import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Vault's HTTP API: one request, one answer, within the time limit, body included. Used by any number of threads.
+ * A blocking client for Vault's HTTP API. The timeout includes reading the response body. Thread-safe.
  *
- * <p>Certificates are read with the first call, so a file that is not there yet is no reason not to start.
+ * <p>The CA file is read on the first call, so a file that does not exist yet does not prevent startup.
  */
 final class VaultClient {
 
-    /** Not the shared pool, whose threads wait for these. */
+    /** Runs the HTTP client's tasks. It is separate from the shared pool, whose threads block on these tasks. */
     private static final Executor HTTP_THREADS = ProcessThreads.pool("vault-http", Integer.MAX_VALUE);
 
     interface Tokens {
-        /** Empty for none. */
+        /** Returns the Vault token, or an empty string to send none. */
         String read() throws KeyServiceException;
 
-        /** Vault has refused this token. Returns whether another can be had. */
+        /** Called when Vault has refused a token. Returns whether {@link #read} can get a new one. */
         default boolean discard(String refused) {
             return false;
         }
@@ -126,11 +126,10 @@ final class VaultClient {
         if (present == null) {
             HttpClient.Builder builder = HttpClient.newBuilder()
                     .version(HttpClient.Version.HTTP_1_1)
-                    // With its own pool, one thread that cannot be started ends the client for good. The future keeps a
-                    // task's
-                    // failure from halting the process: the request times out instead.
+                    // With the default executor, one failure to start a thread breaks the client permanently. The
+                    // FutureTask keeps a task's failure from halting the process: the request times out instead.
                     .executor(task -> HTTP_THREADS.execute(new FutureTask<>(task, true)))
-                    // A standby sends its clients to the active node.
+                    // A standby Vault node redirects clients to the active node.
                     .followRedirects(HttpClient.Redirect.NORMAL)
                     .connectTimeout(Duration.ofMillis(timeoutMillis));
             if (caFile.isPresent()) {

@@ -15,7 +15,7 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 
-/** The little JSON that transit needs. Secrets stay in arrays: they are written and read as base 64 without a String. */
+/** JSON helpers for Vault's transit API. Secrets are Base64-coded between byte arrays, never through a String. */
 final class VaultJson {
 
     private static final ObjectMapper MAPPER = new ObjectMapper();
@@ -47,7 +47,10 @@ final class VaultJson {
         }
     }
 
-    /** The value at a JSON pointer; missing if it is not there, or if this is not JSON. Other values are skipped unread. */
+    /**
+     * Returns the value at a JSON pointer, or a missing node if it is absent or the input is not JSON. Other values are
+     * skipped without being decoded.
+     */
     static JsonNode at(byte[] json, String pointer) {
         try {
             return MAPPER.reader().at(pointer).readTree(json);
@@ -56,13 +59,13 @@ final class VaultJson {
         }
     }
 
-    /** 0 if it is not a whole number. */
+    /** Returns the integer at a JSON pointer, or 0 if there is none. */
     static long number(byte[] json, String pointer) {
         JsonNode value = at(json, pointer);
         return value.isInt() || value.isLong() ? value.longValue() : 0;
     }
 
-    /** Decodes base 64: a fresh array for the caller to wipe, empty if there is no such text. */
+    /** Decodes the Base64 string at a JSON pointer; empty if there is none. The caller must wipe the array. */
     static byte[] bytes(byte[] json, String pointer) {
         try (JsonParser parser = new FilteringParserDelegate(
                 MAPPER.createParser(json), new JsonPointerBasedFilter(pointer), Inclusion.ONLY_INCLUDE_ALL, false)) {
@@ -72,7 +75,7 @@ final class VaultJson {
         }
     }
 
-    /** What Vault calls {@code errors}. */
+    /** Returns the messages in the {@code errors} array of a Vault response. */
     static List<String> errors(byte[] json) {
         return at(json, "/errors")
                 .valueStream()

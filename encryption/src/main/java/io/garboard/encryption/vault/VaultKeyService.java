@@ -20,9 +20,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wraps by encrypt, decrypt and rewrap of a transit key. What is stored is Vault's own text, {@code vault:vN:…}. The key id
- * is {@code MOUNT/KEY/vN}. {@link ContextBinding} binds the context whatever sort the key is of; a derived key gets it,
- * too. A rewrap happens in Vault: the secret does not come out.
+ * Wraps secrets with a Vault transit key. The wrapped form is Vault's ciphertext, {@code vault:vN:…}, and the key id is
+ * {@code MOUNT/KEY/vN}. {@link ContextBinding} binds the context for every key type; for a derived key it is also sent
+ * as Vault's context. Vault does the rewrap, and with a derived key the secret does not leave Vault meanwhile.
  */
 final class VaultKeyService implements KeyEncryptionService {
 
@@ -76,7 +76,7 @@ final class VaultKeyService implements KeyEncryptionService {
     @Override
     public WrappedKey rewrap(WrappedKey wrapped, byte[] context) throws KeyServiceException {
         if (!derived) {
-            // Vault would rewrap for whatever context: see first that this is the right one.
+            // Vault checks the context only for derived keys, so verify it by unwrapping first.
             Arrays.fill(unwrap(wrapped, context), (byte) 0);
         }
         return wrapped(call("rewrap", request(context).field("ciphertext", ciphertext(wrapped)), WRONG_KEY));
@@ -85,7 +85,7 @@ final class VaultKeyService implements KeyEncryptionService {
     private VaultJson.Writer request(byte[] context) {
         VaultJson.Writer request = new VaultJson.Writer();
         if (derived) {
-            // Vault wants a context that is not empty.
+            // Prepend a label, because Vault rejects an empty context.
             byte[] labelled = ByteBuffer.allocate(CONTEXT_LABEL.length + context.length)
                     .put(CONTEXT_LABEL)
                     .put(context)
@@ -128,7 +128,7 @@ final class VaultKeyService implements KeyEncryptionService {
                 INVALID_ANSWER, client.name() + " answered " + operation + " of key " + keyName + " with " + what);
     }
 
-    /** @param onBadRequest what status 400 means: Vault answers it to whatever it cannot do with its arguments */
+    /** @param onBadRequest the failure kind for status 400, which Vault returns for any unusable argument */
     private HttpResponse<byte[]> call(String operation, VaultJson.Writer request, KeyServiceException.Kind onBadRequest)
             throws KeyServiceException {
         checkOpen();

@@ -48,7 +48,7 @@ public final class VaultKeyServiceProvider implements KeyEncryptionServiceProvid
 
     private final UnaryOperator<@Nullable String> environment;
 
-    /** As the ServiceLoader makes it. */
+    /** Used by {@code ServiceLoader}. */
     public VaultKeyServiceProvider() {
         this(System::getenv);
     }
@@ -128,7 +128,7 @@ public final class VaultKeyServiceProvider implements KeyEncryptionServiceProvid
                 return address;
             }
         } catch (IllegalArgumentException e) {
-            // Falls through to the same refusal as an address of another sort.
+            // Reported below, like any other invalid address.
         }
         throw options.badValue(ADDRESS, "https://HOST:PORT, since keys and the token travel over it");
     }

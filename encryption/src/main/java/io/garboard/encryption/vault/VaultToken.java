@@ -12,8 +12,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the token comes from. A file is read anew for each call, since agents replace it. The token is a String, because
- * the HTTP client takes nothing else; it is shown nowhere.
+ * The source of the Vault token: a file or an environment variable. The file is read for each call, since agents
+ * replace it. The token is a String because the HTTP client requires one; it never appears in logs or errors.
  */
 record VaultToken(Optional<Path> file, String variable, UnaryOperator<@Nullable String> environment)
         implements VaultClient.Tokens {
