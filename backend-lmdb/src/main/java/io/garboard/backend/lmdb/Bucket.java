@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * All rows of one table whose keys are too long for LMDB and share their first {@value RowKey#SHORT_BYTES_MAX} bytes.
- * Rewritten as a whole at each change: such keys are legal, not usual.
+ * Each change rewrites the whole bucket, which is acceptable because such keys are rare.
  *
  * <pre>
  * ascending by suffix:   u32 suffix length, u32 value length, suffix, value
@@ -22,9 +22,9 @@ final class Bucket {
     private final TreeMap<byte[], byte[]> rows = new TreeMap<>(Arrays::compareUnsigned);
 
     /**
-     * Reads a bucket; null makes an empty one.
+     * Decodes a bucket, or returns an empty one for null.
      *
-     * @throws IllegalArgumentException if {@code encoded} is damaged
+     * @throws IllegalArgumentException if {@code encoded} is corrupt
      */
     static Bucket decode(byte @Nullable [] encoded) {
         Bucket bucket = new Bucket();
@@ -54,9 +54,9 @@ final class Bucket {
     }
 
     /**
-     * Its bytes, to be read by {@link #decode}.
+     * Serializes the bucket for {@link #decode}.
      *
-     * @throws ArithmeticException if they are 2 GiB or more
+     * @throws ArithmeticException if the result would have 2 GiB or more
      */
     byte[] encode() {
         int size = 0;
@@ -87,7 +87,7 @@ final class Bucket {
         return rows.isEmpty();
     }
 
-    /** The first row behind {@code suffix}, or the first of all for null; null if there is none. */
+    /** Returns the first row after {@code suffix} (null: the bucket's first row), or null if there is none. */
     Map.@Nullable Entry<byte[], byte[]> after(byte @Nullable [] suffix) {
         return suffix == null ? rows.firstEntry() : rows.higherEntry(suffix);
     }

@@ -8,25 +8,25 @@ import org.jspecify.annotations.Nullable;
 import org.lmdbjava.LmdbException;
 
 /**
- * Replaces the data file by a compact copy while commits and views go on.
+ * Defragments the LMDB data file by replacing it with a compact copy, while commits and reads continue.
  *
  * <ol>
- *   <li>Collect the keys of all commits from now on, and copy row by row under a temporary name, with rests between the
- *       steps ({@link RowCopy}, {@link CopyPace}).
- *   <li>When the copy has come to the end and few keys have been touched since: hold commits, bring over these, give the
- *       copy the next number, and go on with it.
- *   <li>Delete the old file; views that are open on it keep reading it, and its room is free when they are closed.
+ *   <li>Start recording the keys that commits change. Copy the rows to a temporary file, in steps with pauses between
+ *       them ({@link RowCopy}, {@link CopyPace}), and copy changed rows again.
+ *   <li>When all rows are copied and few changes are pending, block commits, copy those changes, rename the copy to the
+ *       next generation number, and switch to it.
+ *   <li>Delete the old file. Open views keep reading it, and its space is freed when they close.
  * </ol>
  *
- * <p>After a crash the highest number counts: before the rename that is the old file, whole and newest; after it the new
- * one, which holds all that the old did.
+ * <p>After a crash, the file with the highest number is used. Before the rename, that is the old file, which is
+ * complete and current. After the rename it is the copy, which has all rows of the old file.
  */
 final class Compaction {
 
-    /** So few rows are brought over while commits wait. */
+    /** The maximum number of changed rows to copy in the final step, while commits are blocked. */
     private static final int REST_MAX = 256;
 
-    /** A copy that has written so many times what there was at first is never going to end. */
+    /** A copy that has written this multiple of the original file size cannot catch up, and is abandoned. */
     private static final int TIMES_MAX = 8;
 
     private static final long BYTES_MAX_MIN = 1L << 30;
@@ -53,7 +53,7 @@ final class Compaction {
         this.temporary = files.temporary(number);
     }
 
-    /** Runs it. @return by how much the new file is smaller than the old; 0 if it was stopped */
+    /** Runs the compaction. Returns the number of bytes saved, or 0 if it was cancelled. */
     long run() throws StorageException {
         long before = storage.size().allocatedBytes();
         try {
@@ -77,7 +77,7 @@ final class Compaction {
         }
     }
 
-    /** Copies, and exchanges the generations, unless it is stopped before that. */
+    /** Copies all rows and switches the storage to the new file, unless cancelled first. */
     private void copyAll(long before) throws StorageException {
         Generation copy = open();
         try {
@@ -96,7 +96,7 @@ final class Compaction {
         }
     }
 
-    /** Makes the new file; what a compaction before this one could not delete is not to be added to. */
+    /** Creates the temporary file, first deleting any leftover of an earlier compaction. */
     private Generation open() throws StorageException {
         try {
             DataFiles.delete(temporary);
@@ -106,7 +106,7 @@ final class Compaction {
         return storage.open(number, temporary);
     }
 
-    /** Copies some more; then exchanges the generations if that is all, else rests. */
+    /** Copies one chunk. Then switches to the new file if the copy has caught up, and otherwise pauses. */
     private void step(Generation copy, RowCopy rows) throws StorageException {
         long stepStartNanos = System.nanoTime();
         if (rows.isThroughTouched()) {
@@ -156,7 +156,7 @@ final class Compaction {
         try {
             DataFiles.delete(temporary);
         } catch (IOException e) {
-            // It takes room until the next start, which deletes it; what stopped the compaction is already on its way.
+            // The next start or compaction deletes the file. Do not mask the failure that ended this compaction.
         }
     }
 

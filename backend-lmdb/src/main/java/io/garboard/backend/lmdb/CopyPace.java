@@ -2,25 +2,25 @@ package io.garboard.backend.lmdb;
 
 import java.util.function.BooleanSupplier;
 
-/** How large the steps of a compaction are, and how long it rests after each. */
+/** Throttles the copy that defragments the data file: sets the size of each step, and pauses between steps. */
 interface CopyPace {
 
-    /** What a step writes before it is forced to disk, about. */
+    /** Returns the approximate number of bytes that one step writes and fsyncs. */
     long stepBytes();
 
     /**
-     * Rests after a step that was not the last; holds no lock that a commit or a view needs. Returns within some
-     * milliseconds once {@code stopped} says that there is no point in going on.
+     * Pauses between two steps. The caller holds no lock that a commit or a view needs. Returns within a few
+     * milliseconds once {@code stopped} is true.
      */
     void rest(Progress progress, BooleanSupplier stopped);
 
     /**
-     * How far a compaction is.
+     * The progress of a compaction.
      *
-     * @param stepNanos what the last step took
-     * @param stepBytes what it wrote
+     * @param stepNanos the duration of the last step
+     * @param stepBytes the bytes that the last step wrote
      * @param elapsedNanos the time since the compaction began
-     * @param committedBytes what commits have written since then
+     * @param committedBytes the bytes that concurrent commits have written in that time
      */
     record Progress(long stepNanos, long stepBytes, long elapsedNanos, long committedBytes) {}
 }

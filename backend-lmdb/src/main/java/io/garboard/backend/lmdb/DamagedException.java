@@ -2,7 +2,7 @@ package io.garboard.backend.lmdb;
 
 import java.io.Serial;
 
-/** A data file is not as LMDB writes it; the message says in what. */
+/** Signals that a data file violates LMDB's format. The message describes the corruption. */
 final class DamagedException extends Exception {
 
     @Serial
@@ -12,7 +12,7 @@ final class DamagedException extends Exception {
         super(message);
     }
 
-    /** Throws, with {@code message} about page {@code page}, unless {@code good}. */
+    /** Throws an exception that names the page, unless the condition {@code good} holds. */
     static void unless(boolean good, long page, String message) throws DamagedException {
         if (!good) {
             throw new DamagedException("page " + page + " " + message);

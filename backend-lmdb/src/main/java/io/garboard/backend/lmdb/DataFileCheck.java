@@ -8,16 +8,16 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
 /**
- * Looks through a data file before LMDB maps it, because LMDB trusts its file: a page that is not there, or a pointer that
- * leads astray, becomes a signal that kills the process.
+ * Validates a data file before LMDB maps it. LMDB trusts its file, so a missing page or a bad pointer would kill the
+ * process with a signal.
  *
- * <p>Both meta pages must be whole, and everything that can be reached from the newer one as {@link TreeCheck} says. That
- * reads all of the file but long values, at the pace of the disk, or of some five gigabytes a second of processor time.
- * The file may be shorter than its meta page says by pages at its end that are free.
+ * <p>Both meta pages must be valid, and all pages reachable from the newer one must pass {@link TreeCheck}. This reads
+ * the whole file except large values, at the disk's speed or about 5 GB per CPU second. The file may be shorter than
+ * its meta page says, if the missing pages are free.
  *
  * <pre>
  * meta page   0 page number u64, 10 flags u16, 16 magic u32, 20 version u32, 24 address u64, 32 map size u64,
- *            40 free pages' {@link TreeRecord}, 88 the tables' one, 136 last page u64, 144 transaction u64
+ *            40 free list {@link TreeRecord}, 88 main TreeRecord, 136 last page u64, 144 transaction u64
  * </pre>
  */
 final class DataFileCheck {
@@ -31,7 +31,7 @@ final class DataFileCheck {
     private static final int VERSION = 1;
     private static final int FREE_TREE_AT = 40;
 
-    /** The flags that the file was made with; others have LMDB map it differently. */
+    /** The offset of the flags that the file was created with. Wrong flags would make LMDB map it differently. */
     private static final int FILE_FLAGS_AT = 44;
 
     private static final int INTEGER_KEY = 0x08;
@@ -46,9 +46,9 @@ final class DataFileCheck {
     private DataFileCheck() {}
 
     /**
-     * Checks {@code file}.
+     * Validates the meta pages and the trees of {@code file}.
      *
-     * @throws StorageException CORRUPT if LMDB must not open it
+     * @throws StorageException CORRUPT if LMDB must not open the file
      */
     static void check(Path file) throws StorageException {
         try (RandomAccessFile in = new RandomAccessFile(file.toFile(), "r")) {

@@ -11,13 +11,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The names in a storage directory.
+ * The files in an LMDB storage directory.
  *
  * <pre>
- * data-N.mdb        the data; after a crash amid a compaction there may be two, and the one with the higher number holds
- *                   at least what the other does
- * data-N.mdb-lock   LMDB's table of readers, made anew at each start
- * data-N.mdb.tmp    a new data file that is not complete yet; deleted at the next start
+ * data-N.mdb        the data; a crash during a compaction may leave two, and the one with the higher number is current
+ * data-N.mdb-lock   LMDB's reader table, recreated at each start
+ * data-N.mdb.tmp    an incomplete new data file; deleted at the next start
  * </pre>
  */
 final class DataFiles {
@@ -32,12 +31,11 @@ final class DataFiles {
         this.directory = directory;
     }
 
-    /** The data file with this number. */
     Path data(long number) {
         return directory.resolve("data-" + number + ".mdb");
     }
 
-    /** Where the data file with this number is made before it gets its name. */
+    /** Returns the path at which a data file is built until {@link #publish} renames it. */
     Path temporary(long number) {
         return directory.resolve("data-" + number + ".mdb" + TEMPORARY_SUFFIX);
     }
@@ -47,7 +45,7 @@ final class DataFiles {
         return list().stream().mapToLong(DataFiles::number).max().orElse(0);
     }
 
-    /** Deletes everything an earlier process left beside the data file with this number. */
+    /** Deletes all data, lock and temporary files, except the data file with this number. */
     void deleteLeftovers(long number) throws IOException {
         for (Path file : list()) {
             String name = file.getFileName().toString();
@@ -57,7 +55,7 @@ final class DataFiles {
         }
     }
 
-    /** Gives a finished data file its name, and the lock file of whoever has it open with it; forced when it returns. */
+    /** Renames a complete temporary file and its lock file to their final names, and fsyncs the directory. */
     void publish(long number) throws IOException {
         Path temporary = temporary(number);
         Path lock = lock(temporary);
@@ -69,9 +67,8 @@ final class DataFiles {
     }
 
     /**
-     * Makes the lock file of a data file, if there is none, of zeros that have room on the disk. LMDB itself makes a file
-     * that is one hole and writes to it through a map: on a disk that is full that would end the process. To be called
-     * while nobody has the data file open.
+     * Preallocates a data file's lock file with zeros, unless it exists. LMDB would create a sparse file and write to
+     * it through a memory map, which crashes the process on a full disk. Call this while the data file is closed.
      */
     static void reserveLock(Path dataFile, int sizeBytes) throws IOException {
         Path lock = lock(dataFile);
@@ -82,13 +79,13 @@ final class DataFiles {
             Files.write(lock, new byte[sizeBytes]);
             StorageFiles.protect(lock);
         } catch (IOException e) {
-            // One that is shorter would be made longer by a hole.
+            // Remove the partial file, which LMDB would extend sparsely.
             Files.deleteIfExists(lock);
             throw e;
         }
     }
 
-    /** Deletes a data file, finished or not, and its lock file, as far as they are there. */
+    /** Deletes a data file or temporary file, and its lock file, if they exist. */
     static void delete(Path dataFile) throws IOException {
         Files.deleteIfExists(dataFile);
         Files.deleteIfExists(lock(dataFile));

@@ -7,8 +7,8 @@ import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 
 /**
- * Lets lists and scans read ahead one at a time, for about three milliseconds each, so that any other read waits no longer. While a
- * list reads, a scan gets a quarter of the time. Thread-safe.
+ * Serializes the readahead of lists (multi-key reads) and cursor scans into turns of about 3 ms, so that other reads
+ * wait no longer for the disk. While a list is reading, a scan gets a quarter of the time. Thread-safe.
  */
 final class DiskTurns {
 
@@ -24,7 +24,7 @@ final class DiskTurns {
     private final LongSupplier clock;
     private final LongConsumer pause;
 
-    /** The average for one request. It changes slowly, since a volume with an IOPS limit is fast until it stalls. */
+    /** The average time per disk request. It adapts slowly, since an IOPS-limited volume is fast until it stalls. */
     private volatile long requestNanos = TURN_NANOS / REQUESTS_MIN;
 
     private volatile long listReadUntilNanos;
@@ -35,7 +35,7 @@ final class DiskTurns {
         this.listReadUntilNanos = clock.getAsLong() - PAUSE_NANOS_MAX;
     }
 
-    /** How many requests of a list fit into a turn. */
+    /** Returns how many disk requests a multi-key read may issue in one turn. */
     int listRequests() {
         return (int) Math.max(REQUESTS_MIN, Math.min(REQUESTS_MAX, TURN_NANOS / Math.max(1, requestNanos)));
     }

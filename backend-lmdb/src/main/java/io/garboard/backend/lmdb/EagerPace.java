@@ -2,10 +2,13 @@ package io.garboard.backend.lmdb;
 
 import java.util.function.BooleanSupplier;
 
-/** Copies at full speed, because somebody waits, unless the member is busy with writes. Confined to the copying thread. */
+/**
+ * Paces an explicit defragmentation, whose caller is waiting: copies at full speed, unless the member is busy with
+ * writes. Confined to the copying thread.
+ */
 final class EagerPace implements CopyPace {
 
-    /** LMDB holds a step's pages in memory until it commits. */
+    /** Bounds memory use: LMDB keeps a step's dirty pages in memory until the step commits. */
     private static final long STEP_BYTES = 8L << 20;
 
     private static final double BUSY_BYTES_PER_SECOND = 1 << 20;

@@ -23,19 +23,19 @@ import org.lmdbjava.Stat;
 import org.lmdbjava.Txn;
 
 /**
- * One open data file. {@link Compaction} makes the next one and swaps it in; views that were opened on this one keep it
- * open until the last of them is closed.
+ * One open LMDB data file. A {@link Compaction} creates the next generation and switches to it. A replaced generation
+ * stays open until its last view is closed.
  */
 final class Generation {
 
-    /** Beside the views: a copy in progress, the size, and a compaction's reading. */
+    /** Reader slots in addition to those for views: for a file copy, the size calculation and a compaction. */
     private static final int SPARE_READERS = 8;
 
     private static final int TABLES_MAX = 256;
     private static final int META_PAGES = 2;
     private static final int OWNER_ONLY = 0600;
 
-    /** At least what LMDB has in its lock file before the readers' slots, and a slot. */
+    /** An upper bound on the size of the header that precedes the reader slots in LMDB's lock file. */
     private static final int LOCK_HEADER_BYTES = 4096;
 
     private static final int LOCK_SLOT_BYTES = 64;
@@ -64,7 +64,7 @@ final class Generation {
         this.pageBytes = env.stat().pageSize;
     }
 
-    /** Opens {@code file}, or makes it, with all {@code listed} tables. */
+    /** Opens or creates {@code file}, and creates any {@code listed} table that is missing. */
     static Generation open(long number, Path file, List<Table> listed, LmdbOptions options) throws StorageException {
         int slots = options.maxReaders() + SPARE_READERS;
         try {
@@ -93,7 +93,7 @@ final class Generation {
         }
     }
 
-    /** Readahead is off where {@link Prefetch} can take its place. */
+    /** Returns the environment's flags. On Linux, {@link Prefetch} replaces the kernel's readahead. */
     private static EnvFlags[] flags() {
         List<EnvFlags> flags =
                 new ArrayList<>(List.of(EnvFlags.MDB_NOSUBDIR, EnvFlags.MDB_NOTLS, EnvFlags.MDB_NOMETASYNC));
@@ -104,8 +104,8 @@ final class Generation {
     }
 
     /**
-     * Makes the newest state durable after a force that failed. A commit forces its data and the meta page of the one
-     * before it, so that page is all that may be missing on disk.
+     * Makes the latest commit durable after a failed fsync, by rewriting the meta pages. Each commit fsyncs its data
+     * and the previous commit's meta page, so only a meta page can be missing on disk.
      */
     void mend() throws StorageException {
         try {
@@ -124,7 +124,7 @@ final class Generation {
         return opened;
     }
 
-    /** Tables that are in the file and not asked for are left alone, but they take room. */
+    /** Opens the file's tables that are not in the configuration. They still count towards its size. */
     private static List<Dbi<NativeBytes>> openUnlisted(Env<NativeBytes> env, List<Table> listed) {
         Set<String> names = listed.stream().map(Table::name).collect(Collectors.toSet());
         List<Dbi<NativeBytes>> opened = new ArrayList<>();
@@ -144,22 +144,21 @@ final class Generation {
         return file;
     }
 
-    /** Tells it that its file has another name now. */
     void renamedTo(Path newFile) {
         file = newFile;
     }
 
-    /** The tables that were asked for, by their numbers. */
+    /** Returns the configured tables, indexed by table id. */
     List<Dbi<NativeBytes>> listed() {
         return tables;
     }
 
-    /** The other tables in the file. */
+    /** Returns the tables that are in the file but not in the configuration. */
     List<Dbi<NativeBytes>> unlisted() {
         return unlisted;
     }
 
-    /** Makes the tables, without rows, that {@code other} has unlisted; before this one is in use. */
+    /** Creates an empty table for each unconfigured table of {@code other}. Call before using this generation. */
     void addUnlistedOf(Generation other) throws StorageException {
         try {
             for (Dbi<NativeBytes> table : other.unlisted) {
@@ -178,17 +177,17 @@ final class Generation {
         return readers;
     }
 
-    /** Begins the only write transaction there may be at a time. */
+    /** Begins a write transaction. LMDB allows only one at a time. */
     Txn<NativeBytes> beginWrite() {
         return env.txnWrite();
     }
 
-    /** Begins a transaction that reads the newest state; to be ended soon. */
+    /** Begins a read transaction outside the reader pool. The caller must close it promptly. */
     Txn<NativeBytes> beginRead() {
         return env.txnRead();
     }
 
-    /** Forces everything committed to disk. */
+    /** Fsyncs all commits. */
     void sync() throws StorageException {
         try {
             env.sync(true);
@@ -201,7 +200,7 @@ final class Generation {
         }
     }
 
-    /** Writes a compact, consistent copy to {@code target}, which must not exist, and forces it. */
+    /** Writes a compact, consistent copy to {@code target}, which must not exist, and fsyncs it. */
     void copyTo(Path target) throws StorageException {
         try {
             env.copy(target.toFile(), CopyFlags.MDB_CP_COMPACT);
@@ -214,7 +213,7 @@ final class Generation {
         }
     }
 
-    /** LMDB's own figures, as of the last commit. */
+    /** Returns LMDB's environment information as of the last commit. */
     EnvInfo info() {
         return env.info();
     }
@@ -223,7 +222,7 @@ final class Generation {
         return pageBytes;
     }
 
-    /** The pages that hold something, as {@code txn} sees it. */
+    /** Returns the number of pages in use, as {@code txn} sees them. */
     long livePages(Txn<NativeBytes> txn) {
         long pages = META_PAGES + pages(env.stat());
         for (Dbi<NativeBytes> table : tables) {
@@ -235,14 +234,14 @@ final class Generation {
         return pages;
     }
 
-    /** The pages that hold something now. */
+    /** Returns the number of pages in use as of the last commit. */
     long livePages() {
         try (Txn<NativeBytes> txn = env.txnRead()) {
             return livePages(txn);
         }
     }
 
-    /** What the file takes if so many of its pages hold something. */
+    /** Returns the file's size on disk, and the bytes that {@code livePages} pages use. */
     StorageSize size(long livePages) throws StorageException {
         try {
             long allocatedBytes = Files.size(file);

@@ -6,11 +6,11 @@ import io.garboard.spi.storage.WriteBatch;
 import org.lmdbjava.EnvInfo;
 
 /**
- * Keeps a part of the map free for deleting. LMDB copies every page it changes, so in a map that is full to the brim
- * nothing can be deleted either.
+ * Reserves part of LMDB's map for deletes. LMDB copies every page that it changes, so a completely full map cannot even
+ * delete rows.
  *
- * <p>A batch that adds more rows than it deletes is refused when it could take the map beyond four fifths, unless pages
- * that are free already will do; then nine tenths. Other batches may use the map to its end.
+ * <p>A batch with more puts than deletes is refused if it could fill the map beyond 80%. If the batch fits into half of
+ * the file's free pages, the limit is 90%. Other batches may use the whole map.
  */
 final class Headroom {
 
@@ -19,7 +19,7 @@ final class Headroom {
 
     private Headroom() {}
 
-    /** Throws FULL if {@code batch} must not be applied to the data file that {@code info} and {@code size} tell of. */
+    /** Throws FULL if {@code batch} would use the part of the map that is reserved for deletes. */
     static void check(WriteBatch batch, EnvInfo info, StorageSize size, Generation generation) throws StorageException {
         long pageBytes = generation.pageBytes();
         long mapPages = info.mapSize / pageBytes;
@@ -39,7 +39,7 @@ final class Headroom {
                         + LmdbOptions.MAP_SIZE.name());
     }
 
-    /** A generous guess: pages are at least half full. */
+    /** Generously estimates the pages that a batch needs, by assuming that they are only half full. */
     private static long wantedPages(WriteBatch batch, long pageBytes) {
         return PAGES_PER_COMMIT + 2 * (batch.sizeBytes() + BYTES_PER_ROW * batch.size()) / pageBytes;
     }

@@ -9,7 +9,7 @@ import org.lmdbjava.Env;
 import org.lmdbjava.LmdbNativeException;
 import org.lmdbjava.Txn;
 
-/** Says in the SPI's terms, and in an operator's, what LMDB or the file system refused. */
+/** Translates LMDB and file system errors into {@link StorageException}s with advice for the operator. */
 final class LmdbFailures {
 
     private static final int EIO = 5;
@@ -23,9 +23,9 @@ final class LmdbFailures {
     private LmdbFailures() {}
 
     /**
-     * Translates what lmdbjava threw.
+     * Translates an exception from lmdbjava.
      *
-     * @param doing what was tried, for the message: "commit to", "read from"
+     * @param doing the failed operation, for the message, such as "commit to" or "read from"
      */
     static StorageException of(RuntimeException e, String doing, Path file) {
         Kind kind = kind(e, file);
@@ -40,7 +40,6 @@ final class LmdbFailures {
         };
     }
 
-    /** Translates an error of the file system itself. */
     static StorageException of(IOException e, String doing, Path file) {
         return FileFailures.of(e, "cannot " + doing + " " + file, file);
     }
@@ -60,7 +59,7 @@ final class LmdbFailures {
         int code = e instanceof LmdbNativeException failure ? failure.getResultCode() : 0;
         return switch (code) {
             case ENOSPC, EDQUOT, EFBIG -> Kind.FULL;
-            // LMDB says so too when the system wrote only a part of what it was to write: the disk's last bytes.
+            // LMDB also reports EIO for a short write, which happens when the disk fills up.
             case EIO -> FileFailures.kindOfUnexplained(file);
             case ENOMEM -> Kind.TRANSIENT;
             default -> Kind.CORRUPT;

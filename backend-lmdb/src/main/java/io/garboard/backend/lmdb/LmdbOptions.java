@@ -8,12 +8,12 @@ import io.garboard.spi.storage.StorageOptions;
 import java.util.List;
 
 /**
- * What an operator may set.
+ * The LMDB backend's options.
  *
  * @param mapSizeBytes address space reserved for the data file; costs nothing until it is filled
- * @param maxReaders the most views that are open at once
- * @param reclaimMinFreePercent a data file is rewritten only when at least this part of it is free
- * @param reclaimMinFreeBytes and at least this much
+ * @param maxReaders the maximum number of open views
+ * @param reclaimMinFreePercent the percentage of the data file that must be free before it is rewritten automatically
+ * @param reclaimMinFreeBytes the number of bytes that must also be free
  */
 record LmdbOptions(long mapSizeBytes, int maxReaders, int reclaimMinFreePercent, long reclaimMinFreeBytes) {
 

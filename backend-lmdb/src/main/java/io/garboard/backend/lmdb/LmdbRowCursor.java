@@ -12,10 +12,7 @@ import org.lmdbjava.GetOp;
 import org.lmdbjava.LmdbException;
 import org.lmdbjava.SeekOp;
 
-/**
- * Walks LMDB's rows, and within a {@link Bucket} the rows it holds. A value is copied out of the map only when it is
- * asked for.
- */
+/** Iterates over LMDB's rows and those in each {@link Bucket}. Copies a value out of the map only on request. */
 final class LmdbRowCursor implements RowCursor {
 
     private static final byte[] NO_KEY = {};
@@ -50,7 +47,7 @@ final class LmdbRowCursor implements RowCursor {
             checkOpen();
             try {
                 onRow = !ended && advance() && (toExclusive == null || Arrays.compareUnsigned(key, toExclusive) < 0);
-                ended = !onRow; // asked for the next row after none, LMDB may begin anew
+                ended = !onRow; // LMDB may restart if it is advanced past the end
                 return onRow;
             } catch (LmdbException | IllegalArgumentException e) {
                 throw view.failed(e);
@@ -58,7 +55,7 @@ final class LmdbRowCursor implements RowCursor {
         }
     }
 
-    /** Moves on until a row is found whose key is not below {@code fromInclusive}; only a bucket may have such rows. */
+    /** Moves to the next row, skipping any rows of a bucket that sort before {@code fromInclusive}. */
     private boolean advance() {
         while (true) {
             if (bucket != null) {

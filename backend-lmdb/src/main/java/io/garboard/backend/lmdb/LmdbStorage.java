@@ -20,11 +20,11 @@ import org.jspecify.annotations.Nullable;
 import org.lmdbjava.LmdbException;
 
 /**
- * A storage in LMDB. Commits reach the disk in order and each forces its data but not the page that makes it the newest
- * (MDB_NOMETASYNC): a crash of the machine may lose the last commit, never the integrity of the file.
+ * The LMDB backend. Commits reach the disk in order. Each fsyncs its data but not its meta page (MDB_NOMETASYNC), so a
+ * crash of the machine may lose the last commit, but never corrupts the file.
  *
- * <p>The commit lock is held by a commit, a sync, and for the moment in which a {@link Compaction} swaps data files; no
- * view ever takes it. The maintenance lock keeps copying, compacting and closing apart. Lock order: maintenance, commit.
+ * <p>The commit lock is held by a commit, by a sync, and briefly by a {@link Compaction} to swap data files. Views
+ * never take it. The maintenance lock serializes copying, compacting and closing. Lock order: maintenance, commit.
  */
 final class LmdbStorage implements StateMachineStorage {
 
@@ -64,7 +64,7 @@ final class LmdbStorage implements StateMachineStorage {
             long number = files.newest();
             files.deleteLeftovers(number);
             if (number == 0) {
-                // Made under another name first: a data file that is there but empty has lost its content.
+                // Create the file under a temporary name, so that an empty data file always means corruption.
                 number = 1;
                 open(number, files.temporary(number)).readers().close();
                 files.publish(number);
@@ -76,7 +76,6 @@ final class LmdbStorage implements StateMachineStorage {
         }
     }
 
-    /** Opens a data file of this storage. */
     Generation open(long number, Path file) throws StorageException {
         return Generation.open(number, file, config.tables(), options);
     }
@@ -110,7 +109,7 @@ final class LmdbStorage implements StateMachineStorage {
         void run() throws StorageException;
     }
 
-    /** Does what forces something. */
+    /** Runs an operation that fsyncs, and records any failure so that the next commit or sync repairs the file. */
     private void forced(Force force) throws StorageException {
         boolean done = false;
         try {
@@ -177,7 +176,7 @@ final class LmdbStorage implements StateMachineStorage {
         return size;
     }
 
-    /** Rewrites the data file if enough of it is free; LMDB cannot give single pages back. */
+    /** Rewrites the data file if enough of it is free, since LMDB cannot shrink a file in place. */
     @Override
     public long reclaimSpace(long stepBytesMax) throws StorageException {
         return reclaimSpace(stepBytesMax, () -> false);
@@ -188,7 +187,7 @@ final class LmdbStorage implements StateMachineStorage {
         return reclaimSpace(new QuarterPace(), unwanted);
     }
 
-    /** As the others, at a pace. */
+    /** Rewrites the data file at the given pace if enough of it is free, and returns the bytes freed. */
     long reclaimSpace(CopyPace pace, BooleanSupplier unwanted) throws StorageException {
         BooleanSupplier stopped = () -> closing || unwanted.getAsBoolean();
         synchronized (maintenanceLock) {
@@ -209,7 +208,7 @@ final class LmdbStorage implements StateMachineStorage {
             retired.removeIf(generation -> generation.readers().isClosed());
             long before = current.number();
             try {
-                // An earlier compaction may have failed to delete it.
+                // An earlier compaction may have failed to delete its old file, which holds old values.
                 DataFiles.delete(files.data(before - 1));
             } catch (IOException e) {
                 throw LmdbFailures.of(e, "delete", files.data(before - 1));
@@ -228,7 +227,7 @@ final class LmdbStorage implements StateMachineStorage {
         return current;
     }
 
-    /** From now on the keys of every commit are collected; gives those that have been until now, null at first. */
+    /** Starts a new record of the keys that commits change. Returns the previous record, or null if there is none. */
     @Nullable
     TouchedKeys collectTouched() {
         synchronized (commitLock) {
@@ -244,20 +243,20 @@ final class LmdbStorage implements StateMachineStorage {
         }
     }
 
-    /** What a compaction does while no commit runs: everything up to the moment the next generation has its name. */
+    /** The final step of a compaction, which runs while commits are blocked. */
     interface Finish {
         /**
-         * Does it.
+         * Copies the last changes, and renames the new data file into place.
          *
-         * @param rest the keys that were touched since they were collected last
-         * @return the generation to go on with
+         * @param rest the keys changed since the last {@code collectTouched}
+         * @return the new generation
          */
         Generation run(TouchedKeys rest) throws StorageException;
     }
 
     /**
-     * Lets {@code finish} end a compaction while no commit runs, and goes on with the generation it gives.
-     * Does nothing if more than {@code restMax} keys were touched since they were collected last.
+     * Blocks commits, runs {@code finish}, and switches to the generation that it returns. Does nothing if more than
+     * {@code restMax} keys have changed since the last {@link #collectTouched}.
      */
     void swap(int restMax, Finish finish) throws StorageException {
         Generation old = current;
@@ -277,7 +276,7 @@ final class LmdbStorage implements StateMachineStorage {
         old.readers().retire();
     }
 
-    /** Refuses every further commit: which data file a restart would find is not known any more. */
+    /** Makes all further commits fail, because it is unknown which data file a restart would open. */
     StorageException fail(String what, Exception cause) {
         synchronized (commitLock) {
             broken = new StorageException(

@@ -9,10 +9,9 @@ import io.garboard.spi.storage.StorageException;
 import io.garboard.spi.storage.StorageOption;
 import java.util.List;
 
-/** Opens storages in LMDB: {@code --backend lmdb}. {@link LmdbOptions} are its options. */
+/** Provides the LMDB backend, {@code --backend lmdb}. {@link LmdbOptions} describes its options. */
 public final class LmdbStorageProvider implements StateMachineStorageProvider {
 
-    /** {@link #name}. */
     static final String NAME = "lmdb";
 
     @Override

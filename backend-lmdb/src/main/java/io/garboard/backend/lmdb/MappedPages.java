@@ -2,17 +2,20 @@ package io.garboard.backend.lmdb;
 
 import io.garboard.backend.lmdb.SystemMemory.Memory;
 
-/** Brings pages of LMDB's map into memory. Outside Linux it does nothing. Any thread that holds a transaction. */
+/** Pages in parts of LMDB's memory map, on Linux only. Thread-safe, but the caller must hold a transaction. */
 final class MappedPages {
     static final int PAGE_BYTES = 4 << 10;
 
-    /** The kernel reads no more than the device's readahead size for one call, which is at least this by default. */
+    /**
+     * The size of one readahead request. The kernel limits an madvise call to the device's readahead size, which by
+     * default is at least this large.
+     */
     static final int REQUEST_BYTES = 128 << 10;
 
     private static final int MADV_WILLNEED = 3;
     private static final int MADV_POPULATE_READ = 22;
 
-    /** A smaller value lies in its leaf, which LMDB has read to find it. */
+    /** A value below this size is stored in its leaf page, which LMDB has already read during the lookup. */
     private static final int OVERFLOW_BYTES_MIN = 2000;
 
     private MappedPages() {}
@@ -21,7 +24,7 @@ final class MappedPages {
         return value.sizeBytes() >= OVERFLOW_BYTES_MIN && value.sizeBytes() <= NativeBytes.WINDOW_VALUE_BYTES_MAX;
     }
 
-    /** Call it before a value is copied. Its pages are read together, and not one by one. */
+    /** Reads a value's overflow pages together, instead of by one fault each. Call before copying the value. */
     static void load(NativeBytes value) {
         if (hasOwnPages(value) && !isResident(value)) {
             long end = value.address() + value.sizeBytes();
@@ -34,14 +37,17 @@ final class MappedPages {
         return isResident(value.address() + value.sizeBytes() - 1);
     }
 
-    /** False if that cannot be told, as under a system call filter: a needless request costs little. */
+    /**
+     * Returns whether the page at {@code address} is in memory. Returns false if mincore fails, as it may under
+     * seccomp, because a needless readahead is cheap.
+     */
     static boolean isResident(long address) {
         Memory memory = SystemMemory.get();
         byte[] resident = new byte[1];
         return memory == null || (memory.mincore(pageOf(memory, address), 1, resident) == 0 && (resident[0] & 1) != 0);
     }
 
-    /** Starts reading. It is a hint, so the range may extend past the file. */
+    /** Asks the kernel to start reading an address range. This is a hint, so the range may extend past the file. */
     static void request(long start, long end) {
         Memory memory = SystemMemory.get();
         if (memory != null) {
@@ -52,8 +58,8 @@ final class MappedPages {
     }
 
     /**
-     * Waits for pages of the file in native code. A page fault in Java code holds up the next garbage collection, and with it every
-     * thread.
+     * Blocks in native code until an address range is in memory. A page fault in Java code would delay the next garbage
+     * collection's safepoint, and thereby every thread.
      */
     static void await(long start, long end) {
         Memory memory = SystemMemory.get();
@@ -61,7 +67,8 @@ final class MappedPages {
             return;
         }
         long first = pageOf(memory, start);
-        // After an I/O error the copy reports it. Only a kernel before 5.14 rejects the empty range too.
+        // Ignore an I/O error, which copying the value will report. If the empty range fails too, the kernel lacks
+        // MADV_POPULATE_READ (before 5.14), so touch each page instead.
         if (memory.madvise(first, end - first, MADV_POPULATE_READ) == 0
                 || memory.madvise(first, 0, MADV_POPULATE_READ) == 0) {
             return;

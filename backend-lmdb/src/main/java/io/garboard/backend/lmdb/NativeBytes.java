@@ -10,22 +10,22 @@ import jnr.ffi.Runtime;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bytes outside the heap, as LMDB takes and gives them: either a copy of an argument in memory of its own, which is used
- * again and again, or a result that still lies in the map and is copied only when it is asked for.
+ * An off-heap key or value for LMDB. It holds either an argument, copied into a reusable buffer, or a result that
+ * points into the memory map and is copied only on request.
  *
- * <p>A result is valid as long as its transaction is. Confined to the holder of its transaction.
+ * <p>A result is valid until its transaction ends. Confined to the thread that holds the transaction.
  */
 final class NativeBytes {
 
-    /** Memory beyond this is given back by {@link #trim}: a value of 64 MiB shall not cost 64 MiB for ever. */
+    /** {@link #trim} releases a larger buffer, so that one 64 MiB value does not hold that memory forever. */
     private static final int KEPT_BYTES = 1 << 20;
 
     private static final int INITIAL_BYTES = 512;
     private static final Runtime RUNTIME = Runtime.getSystemRuntime();
 
     /**
-     * A window reaches over two gigabytes and begins at a multiple of one, so every value up to one gigabyte lies within
-     * that of its address. Copying through it is a plain copy for the JIT, where the library's own goes through JNI.
+     * A window is a 2 GiB ByteBuffer that starts at a multiple of 1 GiB, so any value of up to 1 GiB fits into one. The
+     * JIT compiles a copy through a ByteBuffer to a plain memory copy, whereas JNR's copy goes through JNI.
      */
     private static final int WINDOW_BITS = 30;
 
@@ -39,13 +39,13 @@ final class NativeBytes {
     private @Nullable ByteBuffer window;
     private long windowStart;
 
-    /** Copies {@code bytes} into memory of its own. */
+    /** Copies {@code bytes} into this object's off-heap buffer. */
     void set(byte[] bytes) {
         reserve(bytes.length);
         window().put(offset(), bytes, 0, bytes.length);
     }
 
-    /** Copies the first {@code length} of {@code bytes} and {@code last} behind them. */
+    /** Copies the first {@code length} bytes, followed by {@code last}, into this object's off-heap buffer. */
     void set(byte[] bytes, int length, byte last) {
         reserve(length + 1);
         ByteBuffer memory = window();
@@ -53,7 +53,7 @@ final class NativeBytes {
         memory.put(offset() + length, last);
     }
 
-    /** Points at {@code sizeBytes} bytes somewhere in the map. */
+    /** Points this object at a range of LMDB's memory map, without copying. */
     void pointAt(long address, int sizeBytes) {
         this.address = address;
         this.sizeBytes = sizeBytes;
@@ -67,12 +67,11 @@ final class NativeBytes {
         return sizeBytes;
     }
 
-    /** A fresh copy of all of it. */
     byte[] copy() {
         return copy(sizeBytes);
     }
 
-    /** A fresh copy of its first {@code length} bytes. */
+    /** Returns the first {@code length} bytes in a new array. */
     byte[] copy(int length) {
         byte[] bytes = new byte[length];
         if (length > 0) {
@@ -82,7 +81,6 @@ final class NativeBytes {
         return bytes;
     }
 
-    /** Has {@code target} take all of it. */
     void copyTo(ValueTarget target) {
         if (sizeBytes == 0) {
             target.room(0);
@@ -95,7 +93,7 @@ final class NativeBytes {
         return (int) (address - windowStart);
     }
 
-    /** Memory around {@link #address}, of which only what lies at it may be touched. */
+    /** Returns a buffer over the memory around {@link #address}. Only this object's own bytes may be accessed. */
     private ByteBuffer window() {
         if (sizeBytes > WINDOW_VALUE_BYTES_MAX) {
             throw new IllegalArgumentException("a row of " + sizeBytes + " bytes");
@@ -110,7 +108,7 @@ final class NativeBytes {
         return current;
     }
 
-    /** Whether it consists of {@code bytes} and {@code last} behind them. */
+    /** Returns whether the content equals {@code bytes} followed by {@code last}. */
     boolean isEqual(byte[] bytes, byte last) {
         if (sizeBytes != bytes.length + 1) {
             return false;
@@ -125,7 +123,7 @@ final class NativeBytes {
         return memory.get(at + bytes.length) == last;
     }
 
-    /** Compares as LMDB does: as unsigned bytes, a prefix before what it is a prefix of. */
+    /** Compares in LMDB's key order: as unsigned bytes, with a prefix sorting first. */
     int compareTo(byte[] bytes) {
         return Arrays.compareUnsigned(copy(), bytes);
     }
@@ -134,7 +132,7 @@ final class NativeBytes {
         return Pointer.wrap(RUNTIME, address).getByte(sizeBytes - 1);
     }
 
-    /** Gives memory of an unusually large argument back. */
+    /** Releases the off-heap buffer if it has grown beyond {@link #KEPT_BYTES}. */
     void trim() {
         if (capacityBytes > KEPT_BYTES) {
             own = null;
@@ -142,7 +140,7 @@ final class NativeBytes {
         }
     }
 
-    /** Has it be {@code bytes} bytes of memory of its own. */
+    /** Points this object at the first {@code bytes} bytes of its own buffer, which grows if necessary. */
     private void reserve(int bytes) {
         Pointer memory = own;
         if (memory == null || bytes > capacityBytes) {

@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
 import org.lmdbjava.BufferProxy;
 
 /**
- * Hands {@link NativeBytes} to LMDB and back. Beside lmdbjava's proxy for byte arrays it allocates nothing per call and
- * leaves a value in the map until it is asked for; like that one it needs no flag of the JVM.
+ * Passes {@link NativeBytes} to and from LMDB. Unlike lmdbjava's byte array proxy, it allocates nothing per call, and
+ * does not copy a value out of the map. Like that proxy, it needs no JVM flags.
  */
 final class NativeBytesProxy extends BufferProxy<NativeBytes> {
 
@@ -25,7 +25,7 @@ final class NativeBytesProxy extends BufferProxy<NativeBytes> {
 
     @Override
     protected void deallocate(NativeBytes bytes) {
-        // Its memory, if it has any, is freed with the object.
+        // The off-heap buffer, if any, is freed when the object is garbage collected.
     }
 
     @Override
@@ -33,7 +33,7 @@ final class NativeBytesProxy extends BufferProxy<NativeBytes> {
         return bytes.copy();
     }
 
-    /** Never asked: rows are compared by LMDB itself. */
+    /** Returns a comparator that is never used, because LMDB compares keys natively. */
     @Override
     protected Comparator<NativeBytes> getSignedComparator() {
         return UNSIGNED;

@@ -6,14 +6,14 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.lmdbjava.Meta;
 
-/** Loads LMDB's native library, which lmdbjava and the library it calls through extract from their jars first. */
+/** Loads the native libraries of LMDB and jffi, extracting them from their jars if necessary. */
 final class NativeLibrary {
 
     private static boolean loaded;
 
     private NativeLibrary() {}
 
-    /** Loads it, once in the life of the process. */
+    /** Loads the native libraries, once per process. */
     static synchronized void load(Path storageDirectory) throws StorageException {
         if (loaded) {
             return;
@@ -33,7 +33,10 @@ final class NativeLibrary {
         }
     }
 
-    /** As in the packages, which need no directory that allows both writing and execution. */
+    /**
+     * Returns whether the native libraries are already extracted. Garboard's release packages ship them that way, so
+     * that they need no directory that is both writable and executable.
+     */
     private static boolean isUnpacked() {
         return System.getProperty("lmdbjava.native.lib") != null
                 && System.getProperty("jffi.boot.library.path") != null;

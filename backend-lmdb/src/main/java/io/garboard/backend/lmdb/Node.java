@@ -34,12 +34,12 @@ record Node(ByteBuffer page, int offset) {
         return valueBytes() | (long) flags() << 32;
     }
 
-    /** Where the value, or the number of its page, is. */
+    /** Returns the offset in the page of the value, or of its overflow page number. */
     int valueAt() {
         return offset + HEADER_BYTES + keyBytes();
     }
 
-    /** Of a value in an overflow page: the page's number, and the bytes of the value. */
+    /** Returns the first page number and the length in bytes of a value that is stored in overflow pages. */
     long[] bigValue() {
         return new long[] {page.getLong(valueAt()), valueBytes()};
     }

@@ -5,7 +5,7 @@ import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
-/** Reads a data file page by page, some ahead when they are asked for in order, as they mostly lie. Not thread-safe. */
+/** Reads a data file by page, with readahead when the access is sequential, as it mostly is. Not thread-safe. */
 final class PageFile {
 
     private static final int PAGES_AHEAD = 32;
@@ -33,7 +33,7 @@ final class PageFile {
         return pages;
     }
 
-    /** A page of this file; valid until the next is asked for. */
+    /** Returns a page, in a buffer that is valid until the next call. */
     ByteBuffer page(long number) throws IOException {
         if (number < blockStart || number >= blockStart + blockPages) {
             blockPages = number == lastRead + 1 ? Math.min(PAGES_AHEAD, pages - number) : 1;
@@ -49,7 +49,6 @@ final class PageFile {
         return ByteBuffer.wrap(block, offset, pageBytes).slice().order(ByteOrder.nativeOrder());
     }
 
-    /** Some bytes of this file. */
     ByteBuffer bytes(long position, int length) throws IOException {
         byte[] bytes = new byte[length];
         in.seek(position);

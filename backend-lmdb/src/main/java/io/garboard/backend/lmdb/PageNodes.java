@@ -6,8 +6,8 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * Finds the entries of a branch or leaf page, and that they lie side by side from the end of the page on as LMDB packs
- * them: it moves them by their sizes, and would move what is beyond the page.
+ * Parses the entries of a branch or leaf page, and checks that they are packed contiguously at the end of the page.
+ * LMDB moves entries by their stored sizes, so a wrong size would make it access memory beyond the page.
  *
  * <pre>
  * 0 page number u64, 8 pad u16, 10 flags u16, 12 lower u16 (end of the offsets), 14 upper u16 (start of the entries),
@@ -26,7 +26,7 @@ final class PageNodes {
 
     private PageNodes() {}
 
-    /** The entries of {@code page}, whose number is {@code number} and which must be a leaf or a branch. */
+    /** Validates a page and returns its entries. It must be a leaf if {@code leaf} is set, and otherwise a branch. */
     static Node[] of(ByteBuffer page, long number, boolean leaf) throws DamagedException {
         int lower = Short.toUnsignedInt(page.getShort(LOWER_AT));
         int upper = Short.toUnsignedInt(page.getShort(UPPER_AT));
@@ -51,7 +51,7 @@ final class PageNodes {
         return node.keyBytes() > 0 && node.keyBytes() <= KEY_BYTES_MAX;
     }
 
-    /** Whether these (offset, size) fill {@code from} to {@code to}; each takes an even number of bytes. */
+    /** Whether the packed (offset, size) pairs, padded to even sizes, exactly cover {@code from} to {@code to}. */
     private static boolean sideBySide(long[] places, int from, int to) {
         Arrays.sort(places);
         long end = from;

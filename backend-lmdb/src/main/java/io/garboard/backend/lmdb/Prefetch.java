@@ -9,17 +9,18 @@ import org.lmdbjava.GetOp;
 import org.lmdbjava.Txn;
 
 /**
- * Reads ahead for one list or scan. The map has readahead off, since that reads dozens of unrelated rows with each one.
+ * Reads ahead for one list (a multi-key read) or cursor scan. The kernel's readahead is disabled for the map, because
+ * it would read dozens of unrelated rows with each row.
  *
- * <p>All lists and scans take {@link DiskTurns turns}. So whatever the disk's speed, another read waits for no more than one of
- * those, and for one page or window of each scan. Confined to the holder of its transaction.
+ * <p>All lists and scans take {@link DiskTurns turns}. So on any disk, another read waits for at most one turn, plus
+ * one page or readahead window per scan. Confined to the thread that holds the transaction.
  */
 final class Prefetch {
 
-    /** Reading a gap this small costs less than another request. */
+    /** Disk requests this close together are merged, since reading the gap costs less than another request. */
     private static final int GAP_BYTES_MAX = 32 << 10;
 
-    /** A walk is sequential while it uses at least this part of what it passes in the file. */
+    /** Access counts as sequential while at least one in this many bytes of the traversed file range is used. */
     private static final int DENSITY_DIVISOR = 6;
 
     private static final int WINDOW_BYTES = 2 * REQUEST_BYTES;
@@ -30,13 +31,13 @@ final class Prefetch {
     private final long[] ends;
     private int requests;
 
-    /** How many of a scan's next values have been read. */
+    /** The number of a scan's upcoming overflow values that have already been prefetched. */
     private long valuesAhead;
 
     private long leaf;
     private long windowEnd;
 
-    // Since the walk last jumped.
+    // The start address of the current sequential run, and the bytes used in it.
     private long runStart;
     private long usedBytes;
 
@@ -55,7 +56,10 @@ final class Prefetch {
         return new Prefetch(false, DiskTurns.REQUESTS_MIN);
     }
 
-    /** For each row of a walk in key order. Where the next leaves are is not known, so they are read ahead only if they seem to follow. */
+    /**
+     * Records a visited row; call it for each row, in key order. The addresses of the next leaf pages are unknown, so
+     * this reads ahead only while the access looks sequential.
+     */
     void passed(NativeBytes key) {
         long page = key.address() - key.address() % PAGE_BYTES;
         if (page == leaf) {
@@ -79,7 +83,7 @@ final class Prefetch {
         }
     }
 
-    /** Before a scan copies a value. If that is cold, a second cursor looks up where the next ones are. */
+    /** Prefetches the cursor's value and the next ones if it is not in memory. Call before copying the value. */
     void scannedValue(Dbi<NativeBytes> table, Txn<NativeBytes> txn, Cursor<NativeBytes> cursor) {
         NativeBytes value = cursor.val();
         if (!MappedPages.hasOwnPages(value)) {
@@ -114,7 +118,7 @@ final class Prefetch {
         flush();
     }
 
-    /** Adds a value of a list; {@link #flush} follows the last. */
+    /** Queues a value of a multi-key read for prefetching. Call {@link #flush} after the last one. */
     void add(NativeBytes value) {
         usedBytes += value.sizeBytes();
         want(value);
@@ -146,7 +150,7 @@ final class Prefetch {
         ends[requests++] = end;
     }
 
-    /** Returns when what was added has been read. */
+    /** Reads all queued ranges, and blocks until they are in memory. */
     void flush() {
         if (requests == 0) {
             return;

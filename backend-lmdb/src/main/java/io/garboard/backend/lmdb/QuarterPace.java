@@ -5,9 +5,9 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
- * Leaves three quarters of the time, on the processor and on the disk, to those who serve; less only if the copy would be
- * slower than {@value #BYTES_PER_SECOND_MIN} bytes a second, or than twice as fast as what is written meanwhile, since it
- * would then hardly come to its end.
+ * Limits a background compaction to a quarter of the time, leaving the CPU and the disk to client requests. So that the
+ * copy finishes, pauses are shortened if it would be slower than {@value #BYTES_PER_SECOND_MIN} bytes a second, or than
+ * twice the rate of concurrent commits.
  */
 final class QuarterPace implements CopyPace {
 
@@ -15,10 +15,10 @@ final class QuarterPace implements CopyPace {
     private static final double TIMES_AS_FAST = 2;
     private static final long BYTES_PER_SECOND_MIN = 32L << 20;
 
-    /** The log's forces may wait for so much, which takes about as long as one of theirs. */
+    /** A WAL fsync may wait behind one step, so a step is sized to take about as long as a WAL fsync. */
     private static final long STEP_BYTES = 256 << 10;
 
-    /** So soon it hears that it is to stop. */
+    /** The interval at which a pause checks for cancellation. */
     private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     @Override
@@ -31,7 +31,7 @@ final class QuarterPace implements CopyPace {
         long startNanos = System.nanoTime();
         long restNanos = restNanos(progress);
         long leftNanos = restNanos;
-        // An interrupted thread cannot be parked. It goes on without rests rather than turn in circles.
+        // An interrupted thread cannot park, so it skips the pause instead of spinning.
         while (leftNanos > 0
                 && !stopped.getAsBoolean()
                 && !Thread.currentThread().isInterrupted()) {
@@ -40,7 +40,6 @@ final class QuarterPace implements CopyPace {
         }
     }
 
-    /** How long to rest. */
     static long restNanos(Progress progress) {
         double committedPerNano = (double) progress.committedBytes() / progress.elapsedNanos();
         double bytesPerNanoMin = Math.max(BYTES_PER_SECOND_MIN / 1e9, committedPerNano * TIMES_AS_FAST);

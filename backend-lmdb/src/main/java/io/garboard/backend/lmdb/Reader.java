@@ -12,9 +12,9 @@ import org.lmdbjava.Txn;
 /**
  * One slot of LMDB's reader table with its read transaction, which is begun once and then renewed and reset.
  *
- * <p>Its monitor is what makes closing safe: whoever calls into LMDB through it holds the monitor and has seen that it
- * {@link #isOpen}; {@link #shutDown} takes it too, so a call in progress ends first. The monitor is contended by nobody
- * else, since a view is used by one thread at a time. All methods need it held.
+ * <p>All methods require this object's monitor, which makes closing safe. A caller holds the monitor and checks
+ * {@link #isOpen} before it calls into LMDB, so {@link #shutDown} waits for any call in progress. The monitor is
+ * otherwise uncontended, since a view is used by one thread at a time.
  */
 final class Reader {
 
@@ -25,7 +25,7 @@ final class Reader {
     private boolean atRest = true;
     private boolean open = true;
 
-    /** Begins a read transaction; it is at rest until {@link #renew}. */
+    /** Creates a read transaction, which is inactive until {@link #renew}. */
     Reader(Env<NativeBytes> env) {
         txn = env.txnRead();
         txn.reset();
@@ -35,13 +35,13 @@ final class Reader {
         return open;
     }
 
-    /** Pins the newest committed state. */
+    /** Restarts the read transaction on a snapshot of the latest commit. */
     void renew() {
         txn.renew();
         atRest = false;
     }
 
-    /** Lets go of the pinned state, and of every cursor. */
+    /** Closes all cursors, and releases the transaction's snapshot. */
     void reset() {
         closeCursors();
         txn.reset();
@@ -52,7 +52,7 @@ final class Reader {
         return txn;
     }
 
-    /** Memory for the key that is looked up. */
+    /** Returns the reusable off-heap buffer for lookup keys. */
     NativeBytes key() {
         return key;
     }
@@ -63,7 +63,7 @@ final class Reader {
         return cursor;
     }
 
-    /** The value of a row whose key is short, or null; for many reads of one table through one view. */
+    /** Returns the value of a key of up to 510 bytes, or null. Consecutive reads of a table reuse one cursor. */
     @Nullable
     NativeBytes find(Dbi<NativeBytes> table, byte[] wanted) {
         RowFinder reused = finder;
@@ -77,7 +77,7 @@ final class Reader {
         return reused.find(wanted);
     }
 
-    /** The key of the row that {@link #find} has just returned, where it lies in its leaf. */
+    /** Returns the key of the row that {@link #find} has just returned, as a pointer into its leaf page. */
     NativeBytes foundKey() {
         return Objects.requireNonNull(finder).cursor().key();
     }
@@ -88,7 +88,7 @@ final class Reader {
         }
     }
 
-    /** Ends the transaction for good; {@link #isOpen} is false from then on. */
+    /** Closes the transaction permanently. {@link #isOpen} returns false afterwards. */
     void shutDown() {
         open = false;
         closeCursors();

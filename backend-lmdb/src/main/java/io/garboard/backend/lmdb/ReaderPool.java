@@ -9,10 +9,10 @@ import org.jspecify.annotations.Nullable;
 import org.lmdbjava.Env;
 
 /**
- * The readers of one data file: those in use, and those at rest for the next view.
+ * A pool of reusable read transactions for one data file.
  *
- * <p>{@link #retire} lets the views that are open finish and then closes the environment; {@link #close} closes it at
- * once, after the calls in progress. Thread-safe. Lock order: this pool, then a reader.
+ * <p>{@link #retire} closes the LMDB environment once the open views are closed. {@link #close} waits only for the
+ * calls in progress. Thread-safe. Lock order: this pool, then a reader.
  */
 final class ReaderPool {
 
@@ -30,10 +30,10 @@ final class ReaderPool {
     }
 
     /**
-     * A reader that pins the newest state; to be given back by {@link #release}. Null if this pool is retired or closed:
-     * then another data file is current, or none.
+     * Returns a reader of the latest commit, which the caller must {@link #release}. Returns null if this pool is
+     * retired or closed, because its data file was replaced or the storage was closed.
      *
-     * @throws StorageException TRANSIENT if all are in use
+     * @throws StorageException TRANSIENT if all readers are in use
      */
     @Nullable
     Reader acquire() throws StorageException {
@@ -80,7 +80,6 @@ final class ReaderPool {
         }
     }
 
-    /** Takes a reader back. */
     void release(Reader reader) {
         synchronized (reader) {
             if (reader.isOpen()) {
@@ -97,7 +96,7 @@ final class ReaderPool {
         }
     }
 
-    /** Gives out no reader any more, and closes the environment when the last is back. */
+    /** Stops handing out readers, and closes the LMDB environment when the last one is released. */
     void retire() {
         retired = true;
         if (inUse.get() == 0) {
@@ -105,7 +104,7 @@ final class ReaderPool {
         }
     }
 
-    /** Ends all readers, after the calls in progress on them, and closes the environment. Twice is harmless. */
+    /** Closes all readers, after any calls in progress, and then the LMDB environment. Idempotent. */
     synchronized void close() {
         if (closed) {
             return;

@@ -6,15 +6,15 @@ import java.util.List;
 import org.lmdbjava.Dbi;
 
 /**
- * Finds many rows in the order in which they lie in the tree, where the next one is most often on the same page or one step
- * away, and copies them in the order in which they were asked for. In between it keeps where they lie in the map, which
- * holds until the transaction ends.
+ * Reads many rows at once. It looks them up in key order, where the next row is usually on the same page or one cursor
+ * step away, and then copies them in the requested order. In between it keeps their addresses in the map, which are
+ * valid until the transaction ends.
  *
- * <p>Confined to the holder of its transaction.
+ * <p>Confined to the thread that holds the transaction.
  */
 final class RowBatch {
 
-    /** Until a cold value is met, only one in so many is checked. */
+    /** Until a large value turns out not to be in memory, only one in this many is checked with mincore. */
     private static final int SAMPLE_ROWS = 16;
 
     private final List<byte[]> keys;
@@ -24,7 +24,7 @@ final class RowBatch {
     private final int[] sizesBytes;
     private boolean cold;
 
-    /** @param keys short ones, in the order in which their values are wanted */
+    /** Prepares a read of {@code keys}, which have at most 510 bytes each and are in the desired output order. */
     RowBatch(List<byte[]> keys) {
         this.keys = keys;
         order = new long[keys.size()];
@@ -35,9 +35,8 @@ final class RowBatch {
     }
 
     /**
-     * Has {@link #order} hold the keys' indexes in its last {@link #indexBits} bits, by the first eight bytes of the keys.
-     * If those are too far apart to leave room for the index, their last bits are left out: only the speed depends on the
-     * order.
+     * Sorts {@link #order} by the first eight bytes of each key, with the key's index in the low {@link #indexBits}
+     * bits. Low key bits are dropped if the index would not fit, which is safe because the order only affects speed.
      */
     private void sort() {
         long least = -1;
@@ -64,11 +63,7 @@ final class RowBatch {
         return start;
     }
 
-    /**
-     * Finds the rows.
-     *
-     * @return how many there are before the first that is missing
-     */
+    /** Looks up all rows. Returns the index of the first key without a row, or the key count if all exist. */
     int find(Reader reader, Dbi<NativeBytes> table) {
         int found = order.length;
         Prefetch prefetch = Prefetch.ofList(order.length);
@@ -95,7 +90,7 @@ final class RowBatch {
         return found;
     }
 
-    /** Copies the first {@code count} of what was found. */
+    /** Copies the values of the first {@code count} keys to {@code target}. Call after {@link #find}. */
     void copy(int count, ValueTarget target) {
         NativeBytes value = new NativeBytes();
         for (int i = 0; i < count; i++) {

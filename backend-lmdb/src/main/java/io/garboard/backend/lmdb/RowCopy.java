@@ -14,21 +14,20 @@ import org.lmdbjava.SeekOp;
 import org.lmdbjava.Txn;
 
 /**
- * Copies every row of one generation to another, one step at a time, while the first is written to. Confined to one
- * thread.
+ * Copies all rows from one data file to another in steps, while commits to the source continue. Not thread-safe.
  *
- * <p>Each step reads the newest state, so that no old one is kept from being overwritten for long. Each table is copied in
- * the order of its keys, and the step first brings over those touched keys which lie where the copy has already been. The
- * others are left out: the copy comes to them later, and then reads a state that has them. The invariant is that the copy
- * holds, for each table, just the rows up to where it has come, as they were when it was there or touched keys were last
- * brought over. So when it has come to the end and no key has been touched since, both are equal.
+ * <p>Each step uses a new read transaction, so that it does not keep LMDB from reusing pages for long. Tables are
+ * copied in key order. A step first recopies the touched keys (those that commits have changed) that the copy has
+ * already passed. It skips the others, since it will reach them later. The invariant is that each target table holds
+ * exactly the rows up to the copy's position, as of when each was last copied. So the files are equal once the copy is
+ * at the end and no key has been touched since.
  *
- * <p>Rows are copied as LMDB has them: {@link Bucket}s whole. Rows behind the last of their table are appended, which
- * fills pages to the brim.
+ * <p>Rows are copied in their stored form, so a {@link Bucket} is copied whole. Rows after a table's last key are
+ * appended, which fills pages completely.
  */
 final class RowCopy {
 
-    /** What finding the place of a touched key costs, in the bytes of a row that could have been copied meanwhile. */
+    /** The cost of looking up one changed key, charged against a step's byte limit. */
     private static final int TOUCHED_KEY_BYTES = 512;
 
     private static final PutFlags[] ANYWHERE = {};
@@ -36,9 +35,9 @@ final class RowCopy {
 
     private final Generation from;
     private final Generation to;
-    /** In the order in which they are copied. */
+    /** All tables, in the order in which they are copied. */
     private final List<TableCopy> tables = new ArrayList<>();
-    /** By the table's number. */
+    /** The configured tables, indexed by table id. */
     private final List<TableCopy> listed;
 
     private final NativeBytes key = new NativeBytes();
@@ -69,7 +68,7 @@ final class RowCopy {
         }
     }
 
-    /** A copy that has not begun; {@code to} has the same tables and no rows. The largest table will be the last. */
+    /** Prepares a copy, with the largest table last. {@code to} must have the same tables, and no rows. */
     RowCopy(Generation from, Generation to) {
         this.from = from;
         this.to = to;
@@ -87,7 +86,7 @@ final class RowCopy {
         }
     }
 
-    /** Whether the keys that were given to {@link #bringOver} have been. */
+    /** Returns whether all keys passed to {@link #bringOver} have been processed. */
     boolean isThroughTouched() {
         return broughtOver == touched.size();
     }
@@ -97,7 +96,7 @@ final class RowCopy {
         return atEnd;
     }
 
-    /** From the next step on brings over these keys, all that were touched since those that were given before. */
+    /** Queues keys for the next steps to recopy. They must include every key changed since the previous call. */
     void bringOver(TouchedKeys keys) {
         if (!isThroughTouched()) {
             throw new IllegalStateException("keys are left that were touched before");
@@ -107,10 +106,10 @@ final class RowCopy {
     }
 
     /**
-     * Brings over touched keys and then copies rows until there is nothing left or some {@code bytesMax} are written; when
-     * it returns these are on disk.
+     * Recopies changed keys and then copies further rows, until none is left or about {@code bytesMax} bytes are
+     * written. The rows are on disk when this returns.
      *
-     * @return the bytes of keys and values that were written, about
+     * @return the approximate number of bytes written
      */
     long step(long bytesMax) throws StorageException {
         atEnd = false;
@@ -145,7 +144,7 @@ final class RowCopy {
         return (long) TOUCHED_KEY_BYTES + value.sizeBytes();
     }
 
-    /** Copies what follows in a table; at its end goes on to the next. */
+    /** Copies about {@code bytesMax} more bytes of a table, and moves to the next table at its end. */
     private long copyRows(TableCopy table, long bytesMax, Txn<NativeBytes> read, Txn<NativeBytes> write) {
         long bytes = 0;
         try (Cursor<NativeBytes> cursor = table.from.openCursor(read)) {
@@ -172,7 +171,7 @@ final class RowCopy {
         return bytes;
     }
 
-    /** Goes to the first row, or to the first behind a key. */
+    /** Moves the cursor to the first row after the given key (null: the first row). Returns false if there is none. */
     private boolean seek(Cursor<NativeBytes> cursor, byte @Nullable [] behind) {
         if (behind == null) {
             return cursor.seek(SeekOp.MDB_FIRST);
@@ -183,7 +182,7 @@ final class RowCopy {
         return isBehind || (found && cursor.seek(SeekOp.MDB_NEXT));
     }
 
-    /** The last table is never complete: rows that are added behind it are copied like those before. */
+    /** Moves to the next table. The last one is never marked complete, so that later steps append its new rows. */
     private void endOf(TableCopy table) {
         if (copying == tables.size() - 1) {
             atEnd = true;

@@ -6,15 +6,15 @@ import org.lmdbjava.Dbi;
 import org.lmdbjava.GetOp;
 
 /**
- * Finds rows by one cursor that stays where it found the last. If the next row wanted is on the same page, LMDB does not
- * descend from the root again; and if it is the very next one, as in a list of objects that were written in order, a step
- * finds it. Whether to try a step is told by how the last tries went.
+ * Looks up rows with one cursor, which stays on the last row found. If the next key is on the same page, LMDB does not
+ * descend from the root again. If it is the very next row, as when objects were written in key order, one cursor step
+ * finds it. That step is tried first, with exponential backoff after misses.
  *
- * <p>Confined to the holder of its transaction.
+ * <p>Confined to the thread that holds the transaction.
  */
 final class RowFinder {
 
-    /** After the n-th vain step in a row, 2^n rows are looked up without one. */
+    /** The cap on n in the backoff: after n consecutive cursor steps miss, 2^n lookups do not try a step. */
     private static final int VAIN_STEPS_MAX = 6;
 
     private final Dbi<NativeBytes> table;
@@ -24,7 +24,7 @@ final class RowFinder {
     private int vainSteps;
     private int withoutStep;
 
-    /** @param key memory for the key that is looked up */
+    /** Creates a finder that uses {@code key} as its buffer for lookup keys. */
     RowFinder(Dbi<NativeBytes> table, Cursor<NativeBytes> cursor, NativeBytes key) {
         this.table = table;
         this.cursor = cursor;
@@ -39,7 +39,7 @@ final class RowFinder {
         return cursor;
     }
 
-    /** The value of the row, or null. */
+    /** Returns the value for the key {@code wanted}, or null if there is no such row. */
     @Nullable
     NativeBytes find(byte[] wanted) {
         if (onRow && step(wanted)) {

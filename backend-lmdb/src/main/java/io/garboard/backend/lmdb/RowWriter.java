@@ -13,14 +13,14 @@ import org.lmdbjava.PutFlags;
 import org.lmdbjava.Txn;
 
 /**
- * Writes rows of one data file. Confined to whoever holds the commit lock; begin and commit are the caller's.
+ * Commits batches to one LMDB data file. The caller must hold the storage's commit lock.
  *
- * <p>A row behind the last of its table is appended (MDB_APPEND), which fills pages to the brim instead of splitting
- * them in halves: a third less room and up to twice the speed for keys that ascend.
+ * <p>In an ascending table, a row after the last key is appended (MDB_APPEND), which fills pages completely instead of
+ * splitting them in half. That takes a third less space, and is up to twice as fast.
  */
 final class RowWriter implements WriteBatch.Visitor {
 
-    /** Stands for the last key of an empty table; compared by identity, since the empty key is a key. */
+    /** The sentinel for an empty table's last key. Compared by identity, since the empty key is valid. */
     private static final byte[] NONE = {};
 
     private static final PutFlags[] ANYWHERE = {};
@@ -31,8 +31,8 @@ final class RowWriter implements WriteBatch.Visitor {
     private final NativeBytes valueBytes = new NativeBytes();
 
     /**
-     * For each ascending table a key that no row lies behind. A key that was deleted, or never committed, may stand here:
-     * then rows are inserted that could have been appended, which is slower and no less right.
+     * An upper bound on the keys of each ascending table. It may be a key that was deleted or never committed. Rows
+     * that could have been appended are then inserted normally, which is slower but correct.
      */
     private final Map<Table, byte[]> lastKeys = new HashMap<>();
 
@@ -42,11 +42,7 @@ final class RowWriter implements WriteBatch.Visitor {
         this.generation = generation;
     }
 
-    /**
-     * Applies {@code batch} and commits it, or throws and leaves nothing of it behind.
-     *
-     * @return the pages in use after it
-     */
+    /** Commits {@code batch} atomically, and returns the number of pages in use afterwards. */
     long commit(WriteBatch batch) throws StorageException {
         try (Txn<NativeBytes> begun = generation.beginWrite()) {
             txn = begun;
@@ -66,7 +62,7 @@ final class RowWriter implements WriteBatch.Visitor {
             txn = null;
             keyBytes.trim();
             valueBytes.trim();
-            lastKeys.replaceAll((table, key) -> key == NONE ? NONE : key.clone()); // the batch's arrays are not ours
+            lastKeys.replaceAll((table, key) -> key == NONE ? NONE : key.clone()); // the caller may reuse its arrays
         }
     }
 
@@ -96,7 +92,7 @@ final class RowWriter implements WriteBatch.Visitor {
     }
 
     private void putInBucket(Table table, byte[] key, byte[] value) {
-        isLast(table, key); // a bucket is not appended, but later rows must not be appended before it
+        isLast(table, key); // updates lastKeys, so that no smaller key is appended after this bucket
         RowKey.encode(key, keyBytes);
         Bucket bucket = readBucket(table);
         bucket.put(RowKey.suffix(key), value);
@@ -117,7 +113,7 @@ final class RowWriter implements WriteBatch.Visitor {
         }
     }
 
-    /** Whether {@code key} is behind every row of {@code table}; if so it is the last from now on. */
+    /** Returns whether {@code key} sorts after every row of {@code table} and, if so, records it as the last key. */
     private boolean isLast(Table table, byte[] key) {
         byte[] last = lastKeys.computeIfAbsent(table, this::readLastKey);
         boolean behind = last == NONE || Arrays.compareUnsigned(key, last) > 0;

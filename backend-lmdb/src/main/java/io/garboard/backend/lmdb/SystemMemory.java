@@ -9,14 +9,14 @@ import jnr.ffi.types.intptr_t;
 import jnr.ffi.types.size_t;
 import org.jspecify.annotations.Nullable;
 
-/** The C library's calls on mapped memory. They are loaded when they are needed, which a small store never does. */
+/** The C library's functions for mapped memory. They are bound lazily, since a small store never needs them. */
 final class SystemMemory {
 
-    /** Elsewhere the advice may mean something else. */
+    /** The calls are used only on Linux, because the madvise constants differ on other systems. */
     static final boolean IS_LINUX =
             System.getProperty("os.name", "").toLowerCase(Locale.ROOT).startsWith("linux");
 
-    /** Bound to the C library by name. */
+    /** The C functions, which JNR binds by method name. */
     public interface Memory {
         int madvise(@intptr_t long address, @size_t long length, int advice);
 
@@ -31,7 +31,7 @@ final class SystemMemory {
 
     private SystemMemory() {}
 
-    /** Null unless this is Linux. */
+    /** Returns the C library binding, or null if this is not Linux or the library cannot be loaded. */
     static @Nullable Memory get() {
         return Loaded.MEMORY;
     }

@@ -6,11 +6,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The keys that were written while a copy was being made. Keys suffice: what became of them is read from the newest
- * state when the copy catches up, so that a copy of gigabytes costs memory for keys alone.
+ * The keys that commits have changed while a {@link Compaction} copies the data file. To save memory, values are not
+ * kept: the copy reads the current ones when it catches up.
  *
- * <p>Bounded: beyond {@link #KEYS_MAX} keys it {@link #overflowed}, and the copy is thrown away. Guarded by the commit
- * lock.
+ * <p>Beyond {@link #KEYS_MAX} keys, {@link #overflowed} is set and the copy is abandoned. Guarded by the commit lock.
  */
 final class TouchedKeys implements WriteBatch.Visitor {
 

@@ -10,8 +10,8 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * Walks every page that can be reached in a data file and checks what LMDB takes on trust: a pointer that leads astray
- * would have it read, or write, anywhere in the process.
+ * Validates every reachable page of a data file. LMDB trusts its pages, so a bad pointer could make it read or write
+ * anywhere in the process.
  *
  * <pre>
  * overflow page   0 page number u64, 10 flags u16, 12 number of pages u32, 16 the value
@@ -23,7 +23,7 @@ final class TreeCheck {
     private static final int OVERFLOW = 0x04;
     private static final int DEPTH_MAX = 32;
 
-    /** What the values of a tree's leaves are. */
+    /** The kind of values in a tree's leaves. */
     private enum Content {
         ROWS,
         TABLES,
@@ -59,7 +59,7 @@ final class TreeCheck {
         }
     }
 
-    /** Checks the subtree below a page, {@code levels} deep; finds tables in the tree of tables. */
+    /** Checks the subtree of height {@code levels} at a page, and adds its table records to {@code tables}. */
     private void walk(long number, int levels, Content content, List<TreeRecord> tables)
             throws IOException, DamagedException {
         claim(number);
@@ -70,13 +70,13 @@ final class TreeCheck {
             return;
         }
         unless(nodes.length > 1 || content == Content.FREE_PAGES, number, "is a branch page with only one child");
-        // The page's buffer is used again for those below it.
+        // Copy the children's numbers first, because reading a child overwrites this page's buffer.
         for (long child : Arrays.stream(nodes).mapToLong(Node::child).toArray()) {
             walk(child, levels - 1, content, tables);
         }
     }
 
-    /** The page, if it is in the file and says that it is this one. */
+    /** Reads a page, and checks that it is within the file and that its header has the right page number. */
     private ByteBuffer readable(long number) throws IOException, DamagedException {
         unless(number < file.pages(), number, "is not in the file, which ends before it: it has been cut off");
         ByteBuffer page = file.page(number);
@@ -84,7 +84,7 @@ final class TreeCheck {
         return page;
     }
 
-    /** No page may belong to two, or be free and belong to one. */
+    /** Marks a page as seen. Each page may be referenced only once, by either a tree or the free list. */
     private void claim(long number) throws DamagedException {
         unless(number > 1 && number <= lastPage, number, "is referenced, but is outside the range of data pages");
         unless(!claimed.get((int) number), number, "is used twice");
@@ -116,7 +116,10 @@ final class TreeCheck {
         }
     }
 
-    /** A value that was shortened in the transaction that wrote it keeps all the pages it had. */
+    /**
+     * Checks a value's overflow pages. There may be more than it needs, because a value that is shortened in the
+     * transaction that wrote it keeps all its pages.
+     */
     private void checkBigValue(long number, long valueBytes, Content content) throws IOException, DamagedException {
         unless(content != Content.TABLES, number, "is an overflow page, which the table directory cannot have");
         claim(number);
@@ -138,8 +141,8 @@ final class TreeCheck {
     }
 
     /**
-     * A list of free pages: how many, and their numbers, descending, perhaps with room for more. They need not be in the
-     * file.
+     * Checks a free list: a count, then descending page numbers, and possibly unused space. Free pages may lie beyond
+     * the end of the file.
      */
     private void checkFreePages(ByteBuffer list, int offset, long listBytes, long number) throws DamagedException {
         long count = listBytes >= Long.BYTES ? list.getLong(offset) : -1;

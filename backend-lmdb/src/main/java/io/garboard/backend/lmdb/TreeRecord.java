@@ -3,7 +3,7 @@ package io.garboard.backend.lmdb;
 import java.nio.ByteBuffer;
 
 /**
- * What LMDB keeps of a tree, in a meta page or as the value of a table's name.
+ * LMDB's descriptor of a B+tree (MDB_db), stored in a meta page or under a table's name in the main tree.
  *
  * <pre>
  * 0 page size u32 (of the free pages' tree), 4 flags u16, 6 depth u16, 8 statistics, 40 root page u64
@@ -13,7 +13,7 @@ record TreeRecord(int flags, int depth, long root) {
 
     static final int BYTES = 48;
 
-    /** The root of a tree without an entry. */
+    /** The root page number of an empty tree. */
     private static final long NO_PAGE = -1;
 
     static TreeRecord at(ByteBuffer page, int offset) {

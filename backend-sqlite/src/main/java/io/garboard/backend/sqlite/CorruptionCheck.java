@@ -12,12 +12,18 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
 
-/** SQLite reports a read that fails with EIO as SQLITE_CORRUPT. This tells the two apart, so that no intact engine is rebuilt. */
+/**
+ * Distinguishes real corruption from a read that failed with EIO, which SQLite also reports as SQLITE_CORRUPT. This
+ * keeps an intact backend from being rebuilt.
+ */
 final class CorruptionCheck {
 
     private CorruptionCheck() {}
 
-    /** Reads the files, which gives up SQLite's POSIX locks. Only after a failure that stops the member. */
+    /**
+     * Returns whether the files are readable but fail SQLite's integrity check. Reading them releases SQLite's POSIX
+     * locks, so call this only after a failure that stops the member.
+     */
     static boolean confirms(Path database) {
         return isReadable(database) && failsIntegrityCheck(database) && isReadable(database);
     }

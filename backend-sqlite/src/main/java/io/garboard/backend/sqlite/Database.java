@@ -16,23 +16,23 @@ import java.util.stream.Stream;
 import org.sqlite.SQLiteConfig;
 
 /**
- * The files of one database and how connections to it are set up.
+ * Manages the files of one SQLite database, and opens connections to it.
  *
  * <pre>
  * data.db           the database
- * data.db-wal       the write-ahead file: what was committed and is not in data.db yet; gone after a clean close
- * data.db-shm       its index
- * data.db.new*      a database in the making; deleted at the next start
+ * data.db-wal       SQLite's WAL: commits that are not checkpointed to data.db yet; deleted by a clean close
+ * data.db-shm       the WAL's index
+ * data.db.new*      a database that is being created; deleted at the next start
  * </pre>
  *
- * <p>While a connection is open, nothing in this process may open and close data.db or data.db-shm by itself: closing any
- * descriptor of them gives up SQLite's POSIX locks. Asking for a file's size is harmless, and so is data.db-wal.
+ * <p>While a connection is open, no other code in this process may open data.db or data.db-shm: closing any descriptor
+ * of them releases SQLite's POSIX locks. Reading a file's size is safe, and so is opening data.db-wal.
  */
 final class Database {
 
     static final String FILE_NAME = "data.db";
 
-    /** Values of a few kilobytes stay in their page, and the tree is shallow. */
+    /** A large page size, so that values of a few kilobytes need no overflow pages and the tree is shallow. */
     static final int PAGE_BYTES = 16_384;
 
     private static final String NEW_NAME = FILE_NAME + ".new";
@@ -48,12 +48,12 @@ final class Database {
         this.file = directory.resolve(FILE_NAME);
     }
 
-    /** The database in {@code directory}, made if there is none. */
+    /** Returns the database in {@code directory}, after creating it if necessary and validating its header. */
     static Database in(Path directory) throws StorageException {
         Database database = new Database(directory);
         try {
             database.deleteLeftovers();
-            // Files.exists is false after an I/O error too, and an empty database would replace this one.
+            // Files.exists also returns false on an I/O error, and an empty database would then replace the data.
             if (Files.notExists(database.file)) {
                 database.create();
             }
@@ -76,7 +76,7 @@ final class Database {
         }
     }
 
-    /** Made under another name first, so that data.db is never there without its header. */
+    /** Creates the database under a temporary name, so that data.db never exists without its header. */
     private void create() throws SQLException, IOException {
         Path made = directory.resolve(NEW_NAME);
         try (Connection connection = connect(made, new SQLiteConfig());
@@ -98,8 +98,8 @@ final class Database {
     }
 
     /**
-     * The connection that writes. Only one may be open; so a transaction that begins by writing never meets a lock. It
-     * commits to the write-ahead file without forcing it (synchronous = NORMAL).
+     * Opens the write connection. Only one may be open, so a write transaction never waits for a lock. Its commits are
+     * appended to SQLite's WAL without an fsync (synchronous = NORMAL).
      */
     Connection openWriter() throws SQLException, IOException {
         repairFailedForce();
@@ -109,7 +109,7 @@ final class Database {
         try (Statement statement = connection.createStatement();
                 ResultSet firstRead = statement.executeQuery("SELECT count(*) FROM sqlite_schema")) {
             firstRead.next();
-            // The write-ahead file is there now; its name must survive a crash as what is forced in it does.
+            // The first read has created SQLite's WAL. Its directory entry must be as durable as its content.
             StorageFiles.force(directory);
             return connection;
         } catch (SQLException | IOException e) {
@@ -118,7 +118,7 @@ final class Database {
         }
     }
 
-    /** A connection for one view at a time. */
+    /** Opens a read-only connection, which serves one view at a time. */
     Connection openReader() throws SQLException {
         return openReader(file);
     }
@@ -138,7 +138,7 @@ final class Database {
         return config;
     }
 
-    /** As a URI, because the driver takes a question mark in a plain path for the start of its parameters. */
+    /** Connects by URI, because the driver treats a question mark in a plain path as the start of parameters. */
     private static Connection connect(Path database, SQLiteConfig config) throws SQLException {
         config.setGetGeneratedKeys(false);
         Connection connection = config.createConnection(
@@ -152,7 +152,7 @@ final class Database {
         }
     }
 
-    /** To be called when a force has failed; the next writer puts it in order. */
+    /** Records a failed fsync, so that the next {@link #openWriter} rewrites SQLite's WAL. */
     void noteFailedForce() {
         StorageFiles.noteFailedForce(directory);
     }
@@ -160,7 +160,7 @@ final class Database {
     /** Rewrites the WAL after a failed fsync, since the next fsync would skip the pages that failed. */
     void repairFailedForce() throws IOException {
         if (StorageFiles.hasFailedForce(directory)) {
-            // All that was not forced is in it, or will be moved from it once more.
+            // Rewriting SQLite's WAL suffices: all unsynced data is in it, and will be checkpointed again.
             if (!Files.notExists(wal())) {
                 StorageFiles.writeBack(wal(), Long.MAX_VALUE);
             }
@@ -169,10 +169,7 @@ final class Database {
         }
     }
 
-    /**
-     * Forces the write-ahead file. What is not in it any more, or all if it is not there, was forced when it was moved to
-     * the database.
-     */
+    /** Fsyncs SQLite's WAL, if it exists. Commits that have left it were fsynced by their checkpoint. */
     void force() throws IOException {
         if (Files.notExists(wal())) {
             return;
@@ -182,7 +179,7 @@ final class Database {
         }
     }
 
-    /** Writes a compact copy of the newest committed state to {@code target} and forces it. */
+    /** Writes a compact copy of the latest committed state to {@code target}, and fsyncs it. */
     void copyTo(Path target) throws StorageException {
         try (Connection connection = openReader();
                 PreparedStatement copy = connection.prepareStatement("VACUUM INTO ?")) {

@@ -6,9 +6,9 @@ import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes one half of a table ({@link TableRows}). Rows wait for {@link #flush} as a batch of the driver's, which saves
- * much of its work per row; a change between putting and deleting flushes, since of two writes to one key the later must
- * hold. Confined to its {@link Writer}.
+ * Writes to one of the two SQL tables that store a table ({@link TableRows}). Operations wait for {@link #flush} in a
+ * JDBC batch, which saves much of the driver's work per row. Switching between puts and deletes also flushes, so that
+ * the later of two writes to a key wins. Confined to its {@link Writer}.
  */
 final class HalfWriter {
 
@@ -54,7 +54,7 @@ final class HalfWriter {
         }
     }
 
-    /** Executes what waits. */
+    /** Executes the pending JDBC batch, if any. */
     void flush() throws SQLException {
         if (waiting != null) {
             waiting.executeBatch();

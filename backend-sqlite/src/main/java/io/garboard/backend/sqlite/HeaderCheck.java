@@ -10,8 +10,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Looks at a database file before SQLite opens it, because SQLite takes one that is cut off near its start for an empty
- * one, and fills in what is missing.
+ * Validates a database file before SQLite opens it, because SQLite would treat a file that is truncated near its start
+ * as an empty database, and initialize it.
  *
  * <pre>
  *  0 "SQLite format 3" and a zero byte     16 page size u16 (1 means 65,536)
@@ -20,7 +20,7 @@ import java.nio.file.Path;
  */
 final class HeaderCheck {
 
-    /** "Garb". */
+    /** The SQLite application id of this backend's databases: "Garb" in ASCII. */
     static final int APPLICATION = 0x47617262;
 
     private static final int HEADER_BYTES = 100;
@@ -32,12 +32,11 @@ final class HeaderCheck {
     private HeaderCheck() {}
 
     /**
-     * Checks {@code file}, which no connection of this process may have open: to close it here would give up SQLite's
-     * locks.
+     * Validates the header and length of {@code file}. No connection of this process may have the file open, because
+     * closing it here would release SQLite's locks.
      *
-     * @param wal the write-ahead file beside it; if that holds anything, the file itself may rightly be shorter than its
-     *     header says
-     * @throws StorageException CORRUPT
+     * @param wal SQLite's WAL; unless it is empty, the database may validly be shorter than its header says
+     * @throws StorageException CORRUPT if the header is invalid or the file is truncated
      */
     static void check(Path file, Path wal) throws StorageException {
         try (RandomAccessFile in = new RandomAccessFile(file.toFile(), "r")) {

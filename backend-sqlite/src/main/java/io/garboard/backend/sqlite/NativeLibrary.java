@@ -5,14 +5,14 @@ import io.garboard.spi.storage.StorageException;
 import java.nio.file.Path;
 import org.sqlite.SQLiteJDBCLoader;
 
-/** Loads SQLite's native library, which the driver extracts from its jar first. */
+/** Loads SQLite's native library, extracting it from the driver's jar if necessary. */
 final class NativeLibrary {
 
     private static boolean loaded;
 
     private NativeLibrary() {}
 
-    /** Loads it, once in the life of the process. */
+    /** Loads the native library, once per process. */
     static synchronized void load(Path storageDirectory) throws StorageException {
         if (loaded) {
             return;
@@ -32,7 +32,10 @@ final class NativeLibrary {
         }
     }
 
-    /** As in the packages, which need no directory that allows both writing and execution. */
+    /**
+     * Returns whether the native library is already extracted. Garboard's release packages ship it that way, so that
+     * they need no directory that is both writable and executable.
+     */
     private static boolean isUnpacked() {
         return System.getProperty("org.sqlite.lib.path") != null;
     }

@@ -10,11 +10,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A connection that pins one state at a time, with its prepared statements.
+ * A read-only connection that holds one snapshot at a time, with its prepared statements.
  *
- * <p>Its monitor is what makes closing orderly: whoever calls into SQLite through it holds the monitor and has seen that
- * it {@link #isOpen}; {@link #shutDown} takes it too, so a call in progress ends first. The monitor is contended by nobody
- * else, since a view is used by one thread at a time. All methods need it held.
+ * <p>All methods require this object's monitor, which makes closing safe. A caller holds the monitor and checks
+ * {@link #isOpen} before it calls into SQLite, so {@link #shutDown} waits for any call in progress. The monitor is
+ * otherwise uncontended, since a view is used by one thread at a time.
  */
 final class Reader {
 
@@ -37,7 +37,7 @@ final class Reader {
         return open;
     }
 
-    /** Whether an error was met, after which this is not used again. */
+    /** Returns whether a call on this connection has failed, in which case the pool does not reuse it. */
     synchronized boolean hasFailed() {
         return failed;
     }
@@ -46,12 +46,12 @@ final class Reader {
         failed = true;
     }
 
-    /** Pins the newest committed state: a transaction has a state only from its first read on. */
+    /** Pins the latest commit with a dummy read, since a SQLite transaction takes its snapshot at its first read. */
     void pin() throws SQLException {
         firstRead.executeQuery().close();
     }
 
-    /** Lets go of the pinned state, and of every scan. */
+    /** Closes all open scans, and releases the transaction's snapshot. */
     void unpin() throws SQLException {
         while (!streams.isEmpty()) {
             streams.get(streams.size() - 1).close();
@@ -59,7 +59,7 @@ final class Reader {
         connection.commit();
     }
 
-    /** A statement that nobody uses at present; to be given back by {@link #putBack}. */
+    /** Borrows a cached statement, or prepares a new one. Return it with {@link #putBack}. */
     PreparedStatement take(String sql) throws SQLException {
         ArrayDeque<PreparedStatement> spare = atRest.get(sql);
         PreparedStatement statement = spare == null ? null : spare.pollFirst();

@@ -7,13 +7,10 @@ import java.util.HashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The connections that read: those in use, and a few at rest for the next view. Thread-safe. Lock order: this pool, then a
- * reader.
- */
+/** A pool of read-only connections for views. Thread-safe. Lock order: this pool, then a reader. */
 final class ReaderPool {
 
-    /** A view that ends beyond these closes its connection. */
+    /** The maximum number of idle connections. Any further one is closed when it is released. */
     private static final int AT_REST_MAX = 32;
 
     private final Database database;
@@ -29,9 +26,9 @@ final class ReaderPool {
     }
 
     /**
-     * A reader that pins the newest state, to be given back by {@link #release}; null if this pool is closed.
+     * Returns a reader of the latest commit, which the caller must {@link #release}, or null if the pool is closed.
      *
-     * @throws StorageException TRANSIENT if all are in use
+     * @throws StorageException TRANSIENT if all readers are in use
      */
     @Nullable
     Reader acquire() throws StorageException, SQLException {
@@ -77,7 +74,6 @@ final class ReaderPool {
         return reader;
     }
 
-    /** Takes a reader back. */
     void release(Reader reader) {
         boolean reusable = unpin(reader);
         synchronized (this) {
@@ -111,13 +107,13 @@ final class ReaderPool {
                 try {
                     reader.shutDown();
                 } catch (SQLException e) {
-                    // It held nothing but a picture of the past; what it may still take ends with the process.
+                    // A reader has no data to lose, and any leaked resources are freed when the process exits.
                 }
             }
         }
     }
 
-    /** Closes all readers, after the calls in progress on them. Twice is harmless. */
+    /** Closes all readers, after any calls in progress. Idempotent. */
     synchronized void close() {
         closed = true;
         all.forEach(ReaderPool::shutDown);

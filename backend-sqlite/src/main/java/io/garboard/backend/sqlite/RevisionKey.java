@@ -3,20 +3,20 @@ package io.garboard.backend.sqlite;
 import java.nio.ByteBuffer;
 
 /**
- * Packs a key that looks like an etcd revision into SQLite's 64-bit row number, which keeps such rows in a table without
- * a second tree and lets a value of several kilobytes stay in its page.
+ * Packs a key in etcd's revision format into SQLite's 64-bit rowid. A rowid table needs no separate index, and keeps a
+ * value of several kilobytes in its leaf page.
  *
  * <pre>
  * key   main u64 big-endian, '_', sub u64 big-endian, and 't' if it is a tombstone     17 or 18 bytes
  * row   main (43 bits), sub (19 bits), tombstone (1 bit)                               0 to 2^63 - 1
  * </pre>
  *
- * <p>Order is kept. A revision beyond these bits (8 trillion, or more than half a million changes in one transaction),
- * like any other key, goes where the other keys go.
+ * <p>The packing preserves order. A revision that does not fit (beyond 8 trillion, or half a million changes in one
+ * transaction) is stored as a blob, like any other key.
  */
 final class RevisionKey {
 
-    /** The row number of a key that has none. */
+    /** The sentinel for "no rowid", as for a key that cannot be packed. */
     static final long NONE = -1;
 
     private static final int KEY_BYTES = 17;
@@ -29,7 +29,7 @@ final class RevisionKey {
 
     private RevisionKey() {}
 
-    /** The row number of {@code key}, or {@link #NONE}. */
+    /** Returns the rowid for {@code key}, or {@link #NONE} if the key is not a revision that fits. */
     static long pack(byte[] key) {
         boolean tombstone = key.length == KEY_BYTES + 1 && key[KEY_BYTES] == TOMBSTONE;
         if ((key.length != KEY_BYTES && !tombstone) || key[SEPARATOR_AT] != SEPARATOR) {
@@ -44,7 +44,7 @@ final class RevisionKey {
         return main << (SUB_BITS + 1) | sub << 1 | (tombstone ? 1 : 0);
     }
 
-    /** The key of a row number. */
+    /** Returns the revision key that a rowid encodes. */
     static byte[] unpack(long row) {
         boolean tombstone = (row & 1) != 0;
         ByteBuffer out = ByteBuffer.allocate(tombstone ? KEY_BYTES + 1 : KEY_BYTES)
@@ -58,8 +58,8 @@ final class RevisionKey {
     }
 
     /**
-     * A row number such that all rows below it have keys below {@code key}. Rows from it on may have, too, if their main
-     * revision is the one {@code key} begins with. {@link #NONE} if all rows have keys below.
+     * Returns the rowid at which a scan from {@code key} starts, or {@link #NONE} if all revision keys sort before
+     * {@code key}. The scan may still have to skip smaller keys that have the same main revision.
      */
     static long floor(byte[] key) {
         long exact = pack(key);

@@ -5,7 +5,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
 
-/** Walks one half of a table ({@link TableRows}) in order. Needs the {@link Reader}'s monitor held. */
+/** Scans one of a table's two SQL tables ({@link TableRows}). The caller holds the {@link Reader}'s monitor. */
 final class RowStream {
 
     private static final byte[] EMPTY = {};
@@ -27,21 +27,21 @@ final class RowStream {
         reader.started(this);
     }
 
-    /** The rows with packed keys, from row number {@code from} on; before the first of them. */
+    /** Opens a scan of the rows with revision keys, from rowid {@code from}. It starts before the first row. */
     static RowStream ofRevisions(Reader reader, TableRows table, long from) throws SQLException {
         PreparedStatement statement = reader.take(table.scanRevisions);
         statement.setLong(1, from);
         return new RowStream(reader, table.scanRevisions, statement, true);
     }
 
-    /** The other rows, from {@code from} on; before the first of them. */
+    /** Opens a scan of the rows whose keys are not revisions, from {@code from}. It starts before the first row. */
     static RowStream ofRows(Reader reader, TableRows table, byte[] from) throws SQLException {
         PreparedStatement statement = reader.take(table.scanRows);
         statement.setBytes(1, from);
         return new RowStream(reader, table.scanRows, statement, false);
     }
 
-    /** Moves on; the key of the row it came to, or null if there is no more. */
+    /** Moves to the next row and returns its key, or null at the end. */
     byte @Nullable [] advance() throws SQLException {
         if (!rows.next()) {
             key = null;
@@ -51,17 +51,17 @@ final class RowStream {
         return key;
     }
 
-    /** The key of the row it is on, or null if there is none. */
+    /** Returns the current row's key, or null if there is no current row. */
     byte @Nullable [] key() {
         return key;
     }
 
-    /** The value of the row it is on; read from the file only now. */
+    /** Fetches the current row's value from the result set. */
     byte[] value() throws SQLException {
         return orEmpty(rows.getBytes(2));
     }
 
-    /** The driver gives null for a blob of no bytes. */
+    /** Converts the null that the driver returns for an empty blob to an empty array. */
     static byte[] orEmpty(byte @Nullable [] blob) {
         return blob == null ? EMPTY : blob;
     }

@@ -9,10 +9,10 @@ import java.sql.SQLException;
 import org.sqlite.SQLiteErrorCode;
 import org.sqlite.SQLiteException;
 
-/** Says in the SPI's terms, and in an operator's, what SQLite or the file system refused. */
+/** Translates SQLite and file system errors into {@link StorageException}s with advice for the operator. */
 final class SqliteFailures {
 
-    /** SQLite's result codes; the low byte of an extended one. https://sqlite.org/rescode.html */
+    /** SQLite's primary result codes, the low byte of the extended codes: https://sqlite.org/rescode.html */
     private static final int BUSY = 5;
 
     private static final int LOCKED = 6;
@@ -28,9 +28,9 @@ final class SqliteFailures {
     private SqliteFailures() {}
 
     /**
-     * Translates what the driver threw.
+     * Translates an exception from the JDBC driver.
      *
-     * @param doing what was tried, for the message: "commit to", "read from"
+     * @param doing the failed operation, for the message, such as "commit to" or "read from"
      */
     static StorageException of(SQLException e, String doing, Path file) {
         Kind kind = kind(e, file);
@@ -47,12 +47,11 @@ final class SqliteFailures {
         };
     }
 
-    /** Translates an error of the file system itself. */
     static StorageException of(IOException e, String doing, Path file) {
         return FileFailures.of(e, "cannot " + doing + " " + file, file);
     }
 
-    /** Whether it came from forcing a file. */
+    /** Returns whether the cause is SQLite's failure to fsync a file or directory. */
     static boolean isFailedForce(StorageException failure) {
         return failure.getCause() instanceof SQLiteException e
                 && (e.getResultCode() == SQLiteErrorCode.SQLITE_IOERR_FSYNC

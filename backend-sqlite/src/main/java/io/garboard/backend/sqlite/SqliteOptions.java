@@ -8,11 +8,11 @@ import io.garboard.spi.storage.StorageOptions;
 import java.util.List;
 
 /**
- * What an operator may set.
+ * The SQLite backend's options.
  *
- * @param maxSizeBytes a batch that adds rows is refused when the database would become larger
- * @param maxReaders the most views that are open at once
- * @param reclaimMinFreePercent room is given back only while at least this part of the database is free
+ * @param maxSizeBytes a batch that adds rows is refused if the database would exceed this size
+ * @param maxReaders the maximum number of open views
+ * @param reclaimMinFreePercent space is reclaimed only while at least this percentage of the database is free
  */
 record SqliteOptions(long maxSizeBytes, int maxReaders, int reclaimMinFreePercent) {
 

@@ -6,7 +6,7 @@ import java.sql.SQLException;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** Walks both halves of a table at once, in the order of their keys; mostly one of them is empty and left out. */
+/** Merges a table's two SQL tables ({@link TableRows}) in key order. Usually one is empty, and is skipped. */
 final class SqliteRowCursor implements RowCursor {
 
     private final SqliteReadView view;
@@ -56,7 +56,7 @@ final class SqliteRowCursor implements RowCursor {
         }
     }
 
-    /** The half whose row comes first; null if both are at their end. */
+    /** Returns the stream whose current key is smaller, or null if both are exhausted. */
     private @Nullable RowStream first() {
         byte[] revision = revisions == null ? null : revisions.key();
         byte[] row = rows == null ? null : rows.key();
@@ -133,7 +133,7 @@ final class SqliteRowCursor implements RowCursor {
                 stream.close();
             }
         } catch (SQLException e) {
-            view.reader().markFailed(); // the connection is closed with the view
+            view.reader().markFailed(); // the pool discards the connection when the view closes
         }
     }
 }

@@ -20,18 +20,18 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A storage in SQLite, in write-ahead mode. A commit is appended to the write-ahead file and not forced; that file's
- * checksums see to it that a crash leaves batches 1 to k.
+ * The SQLite backend, in WAL mode. A commit is appended to SQLite's WAL without an fsync. That file's checksums ensure
+ * that a crash leaves a prefix of the committed batches.
  *
- * <p>The commit lock is held by whatever writes, a step of reclaiming included; no view ever takes it. The maintenance
- * lock keeps copying, reclaiming and closing apart. Lock order: maintenance, commit.
+ * <p>Every write holds the commit lock, including a step of reclaiming space. Views never take it. The maintenance lock
+ * serializes copying, reclaiming and closing. Lock order: maintenance, commit.
  */
 final class SqliteStorage implements StateMachineStorage {
 
-    /** From this size on the write-ahead file is emptied by force: views that never pause keep it from starting anew. */
+    /** Above this size, SQLite's WAL is truncated explicitly. Overlapping views can keep SQLite from resetting it. */
     private static final long WAL_BYTES_MAX = 128L << 20;
 
-    /** A step of reclaiming keeps a commit waiting no longer than it takes to move so much. */
+    /** The most pages that one incremental vacuum frees, which bounds how long it blocks a commit. */
     private static final long VACUUM_PAGES_MAX = 256;
 
     private static final int CHECKPOINT_ATTEMPTS = 100;
@@ -63,7 +63,7 @@ final class SqliteStorage implements StateMachineStorage {
         this.readers = new ReaderPool(database, options.maxReaders());
     }
 
-    /** Opens the database in the configured directory; {@code directoryLock} is the storage's from then on. */
+    /** Opens the database in the configured directory. On success, the storage owns {@code directoryLock}. */
     static SqliteStorage open(StorageConfig config, SqliteOptions options, DirectoryLock directoryLock)
             throws StorageException {
         SqliteStorage storage = new SqliteStorage(config, options, Database.in(config.directory()), directoryLock);
@@ -89,7 +89,7 @@ final class SqliteStorage implements StateMachineStorage {
         StorageSize run(Writer writer) throws StorageException;
     }
 
-    /** Runs {@code work} on the writer; if it fails, the transaction it was in is undone with its connection. */
+    /** Runs {@code work} on the write connection. A failure closes the connection, which rolls back. */
     private StorageSize write(Work work) throws StorageException {
         boolean done = false;
         try {
@@ -130,7 +130,7 @@ final class SqliteStorage implements StateMachineStorage {
             try {
                 open.close();
             } catch (SQLException e) {
-                // What it had committed is in the write-ahead file, and what it had not is gone either way.
+                // Nothing is lost: commits are in SQLite's WAL, and uncommitted changes are discarded anyway.
             }
         }
     }
@@ -207,7 +207,7 @@ final class SqliteStorage implements StateMachineStorage {
         }
     }
 
-    /** Counts pages of the database, wherever they are; beside it the write-ahead file takes some 128 MiB at most. */
+    /** Returns the size of the database's pages, checkpointed or not. SQLite's WAL adds up to about 128 MiB. */
     @Override
     public StorageSize size() {
         checkOpen();
@@ -230,19 +230,19 @@ final class SqliteStorage implements StateMachineStorage {
         }
     }
 
-    /** Only VACUUM packs half-empty pages and is sure to leave no old bytes. Commits wait for it. */
+    /** Runs VACUUM, which blocks commits. Nothing else packs half-empty pages and reliably erases old values. */
     @Override
     public boolean rewrite(BooleanSupplier unwanted) throws StorageException {
         synchronized (maintenanceLock) {
             checkOpen();
-            // One copy in a temporary file, and one in the write-ahead file.
+            // VACUUM writes one copy to a temporary file, and another to SQLite's WAL.
             StorageFiles.requireSpace(config.directory(), 2 * size.inUseBytes());
-            // The first checkpoint keeps a retry from adding another copy while a long view holds the last one back.
+            // Checkpoint first, so that a retry adds no second copy to the WAL while a long read pins the first.
             return checkpoint(unwanted) && succeeds(writer -> writer.rebuild(unwanted)) && checkpoint(unwanted);
         }
     }
 
-    /** Overwrites the old pages, which waits for older views. Returns false if it was broken off. */
+    /** Checkpoints and truncates SQLite's WAL, retrying while older views prevent it. Returns false if cancelled. */
     private boolean checkpoint(BooleanSupplier unwanted) throws StorageException {
         for (int i = 0; i < CHECKPOINT_ATTEMPTS; i++) {
             if (unwanted.getAsBoolean()) {
@@ -309,7 +309,7 @@ final class SqliteStorage implements StateMachineStorage {
                     force();
                 } finally {
                     readers.close();
-                    closeWriter(); // the last connection: moves everything to the database
+                    closeWriter(); // closing the last connection checkpoints SQLite's WAL
                     directoryLock.close();
                 }
             }

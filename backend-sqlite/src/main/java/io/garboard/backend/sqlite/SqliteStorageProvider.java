@@ -9,10 +9,9 @@ import io.garboard.spi.storage.StorageException;
 import io.garboard.spi.storage.StorageOption;
 import java.util.List;
 
-/** Opens storages in SQLite: {@code --backend sqlite}. {@link SqliteOptions} are its options. */
+/** Provides the SQLite backend, {@code --backend sqlite}. {@link SqliteOptions} describes its options. */
 public final class SqliteStorageProvider implements StateMachineStorageProvider {
 
-    /** {@link #name}. */
     static final String NAME = "sqlite";
 
     @Override

@@ -4,17 +4,17 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 
 /**
- * What a table is in SQL: two, of which mostly one is in use.
+ * The SQL statements for one table. Each table is stored in two SQL tables, of which usually only one has rows.
  *
  * <pre>
  * "revisions:NAME" (id INTEGER PRIMARY KEY, v BLOB)              keys that {@link RevisionKey} packs
  * "rows:NAME"      (k BLOB PRIMARY KEY, v BLOB) WITHOUT ROWID    all others
  * </pre>
  *
- * <p>SQLite takes names that differ in case alone for the same, so a capital letter is written as ^ and the small one.
+ * <p>SQLite's table names are case-insensitive, so a capital letter is escaped as ^ and its lower case.
  *
- * <p>{@link #mayHaveRevisions} and {@link #mayHaveRows} spare a scan the half that never had a row: they turn true before
- * the first row is committed, and never back.
+ * <p>{@link #mayHaveRevisions} and {@link #mayHaveRows} let a scan skip an empty SQL table. They are set before its
+ * first row is committed, and never cleared.
  */
 final class TableRows {
 

@@ -17,24 +17,27 @@ import org.sqlite.ProgressHandler;
 import org.sqlite.SQLiteErrorCode;
 
 /**
- * The connection that writes, with its prepared statements. After an exception it is closed and another one opened: what
- * is left of a transaction that failed depends on why it did. Confined to whoever holds the commit lock.
+ * The write connection, with its prepared statements. It is closed and replaced after any exception, because the state
+ * of a failed transaction depends on the error. The caller must hold the storage's commit lock.
  */
 final class Writer implements WriteBatch.Visitor {
 
-    /** The share of the largest size that is kept for batches that do not grow the database. */
+    /** The size limit divided by this is the extra space allowed to batches with no more puts than deletes. */
     private static final int RESERVE_DIVISOR = 16;
 
     /**
-     * SQLite moves committed pages to the database when so many are in the write-ahead file (2 MiB). It fsyncs both files, and the
-     * fsyncs of Raft's WAL queue behind all that they write.
+     * SQLite checkpoints when its WAL has this many pages (2 MiB). A checkpoint fsyncs both files, and fsyncs of Raft's
+     * WAL wait behind it, so it is kept small.
      */
     private static final int CHECKPOINT_PAGES = 128;
 
-    /** The same on a nearly full disk (64 MiB). A checkpoint that does not fit would take the room that deletions need. */
+    /**
+     * The checkpoint threshold on a nearly full disk (64 MiB), where a checkpoint could use up the space that deletes
+     * need.
+     */
     private static final int LATE_CHECKPOINT_PAGES = 4_096;
 
-    /** How long a commit waits, once in a long while, for views to end so that the write-ahead file can start anew. */
+    /** How long the occasional truncation of SQLite's WAL waits for open views, while it blocks commits. */
     private static final int CHECKPOINT_WAIT_MILLIS = 100;
 
     private static final int INSTRUCTIONS_PER_CHECK = 2_000;
@@ -70,7 +73,7 @@ final class Writer implements WriteBatch.Visitor {
         freePageCount = connection.prepareStatement("PRAGMA freelist_count");
     }
 
-    /** Opens it, and creates the tables that are not there yet. */
+    /** Opens the write connection, and creates any missing tables. */
     static Writer open(Database database, List<TableRows> tables, long maxSizeBytes) throws SQLException, IOException {
         Connection connection = database.openWriter();
         boolean opened = false;
@@ -102,12 +105,7 @@ final class Writer implements WriteBatch.Visitor {
         }
     }
 
-    /**
-     * Applies {@code batch} and commits it, or throws.
-     *
-     * @param before the size now
-     * @return the size after it
-     */
+    /** Commits {@code batch} to a database of size {@code before}, and returns the new size. */
     StorageSize commit(WriteBatch batch, StorageSize before) throws StorageException {
         try {
             setLimit(limitFor(batch, before));
@@ -153,7 +151,7 @@ final class Writer implements WriteBatch.Visitor {
         }
     }
 
-    /** Near the limit only batches that do not grow the database may use the reserve. */
+    /** Returns the page limit for a batch. Near the limit, one with no more puts than deletes may use a reserve. */
     private long limitFor(WriteBatch batch, StorageSize before) {
         long reservePages = Math.max(64, maxPages / RESERVE_DIVISOR);
         boolean near = before.allocatedBytes() / Database.PAGE_BYTES > maxPages - reservePages;
@@ -178,10 +176,10 @@ final class Writer implements WriteBatch.Visitor {
         }
     }
 
-    /** Gives up to {@code pages} free pages back; returns the size after it. */
+    /** Releases up to {@code pages} free pages to the file system, and returns the new size. */
     StorageSize vacuum(long pages) throws StorageException {
         try {
-            // executeUpdate steps to the end; execute would free a single page.
+            // This needs executeUpdate, which runs the pragma to completion. execute would free only one page.
             update("PRAGMA incremental_vacuum(" + pages + ")");
             return commitAndMeasure();
         } catch (SQLException e) {
@@ -189,11 +187,11 @@ final class Writer implements WriteBatch.Visitor {
         }
     }
 
-    /** Rebuilds the database in one transaction; returns false if {@code unwanted} broke it off. */
+    /** Rebuilds the database with VACUUM, in one transaction. Returns false if it was cancelled. */
     boolean rebuild(BooleanSupplier unwanted) throws StorageException {
         try {
             connection.setAutoCommit(true);
-            // The copy may be too large for memory, and the data directory may be the only writable one.
+            // VACUUM's copy may not fit in memory, and the data directory may be the only writable one.
             update("PRAGMA temp_store = FILE");
             String directory =
                     database.file().toAbsolutePath().resolveSibling("").toString();
@@ -236,7 +234,6 @@ final class Writer implements WriteBatch.Visitor {
         return size;
     }
 
-    /** The size now. */
     StorageSize size() throws StorageException {
         try {
             return commitAndMeasure();
@@ -246,10 +243,9 @@ final class Writer implements WriteBatch.Visitor {
     }
 
     /**
-     * Moves everything from the write-ahead file to the database and empties that file, if the views that are open let it
-     * within {@value #CHECKPOINT_WAIT_MILLIS} ms.
+     * Checkpoints and truncates SQLite's WAL, waiting up to {@value #CHECKPOINT_WAIT_MILLIS} ms for open views.
      *
-     * @return whether it is empty
+     * @return whether the WAL is now empty
      */
     boolean emptyWal() throws StorageException {
         try {
@@ -275,7 +271,7 @@ final class Writer implements WriteBatch.Visitor {
         }
     }
 
-    /** The first column of the first row; the result is closed, since an open one would block the commit. */
+    /** Returns the first column of the first row. Closes the result, since an open one would block the commit. */
     private static long query(PreparedStatement statement) throws SQLException {
         try (ResultSet row = statement.executeQuery()) {
             return row.next() ? row.getLong(1) : 0;

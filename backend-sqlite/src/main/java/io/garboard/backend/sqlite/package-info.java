@@ -1,12 +1,12 @@
 /**
- * Keeps Garboard's state in SQLite: one file that every tool for SQLite can open when the member is stopped.
+ * Keeps Garboard's state in SQLite, in one file that any SQLite tool can open while the member is stopped.
  *
- * <p>Starting points: {@link io.garboard.backend.sqlite.SqliteStorageProvider} opens a {@link
- * io.garboard.backend.sqlite.SqliteStorage}; {@link io.garboard.backend.sqlite.Database} knows the files and how
- * connections are set up; {@link io.garboard.backend.sqlite.TableRows} says what a table is in SQL.
+ * <p>{@link io.garboard.backend.sqlite.SqliteStorageProvider} opens a {@link io.garboard.backend.sqlite.SqliteStorage}.
+ * {@link io.garboard.backend.sqlite.Database} manages the files and connections, and
+ * {@link io.garboard.backend.sqlite.TableRows} defines the SQL schema.
  *
- * <p>SQLite has no checksums in its data file (it has in the write-ahead file). Damage to the file's structure is found
- * where it is met; a bit that rots within a value is not.
+ * <p>SQLite has checksums in its WAL, but not in its data file. A corrupt structure is detected when it is read, but a
+ * flipped bit within a value is not.
  */
 @NullMarked
 package io.garboard.backend.sqlite;

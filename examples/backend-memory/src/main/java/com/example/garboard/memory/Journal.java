@@ -8,19 +8,17 @@ import java.nio.file.Path;
 import java.util.zip.CRC32C;
 
 /**
- * The file that makes batches durable: a header, then one record a batch, in order.
+ * The file that makes batches durable: a header, then one record per batch, in commit order.
  *
  * <pre>
  * header  magic (long)   known length (long)   CRC-32C of both (int)
  * record  length of the operations (int)   CRC-32C of them (int)   operations
  * </pre>
+ * The known length is the file's length at its last fsync. An invalid record before that offset means corruption; one
+ * after it is a write torn by a crash. The header fits in one sector, so it is overwritten atomically.
  *
- * The known length is where the file ended when it was last forced. Up to there every record must be whole, and one that
- * is not is damage; behind it, a record that is not whole is where a crash cut the file. The header lies in one sector, so
- * writing it over never leaves half of one.
- *
- * <p>{@link RandomAccessFile}, since a {@code FileChannel} closes itself when a thread that uses it is interrupted.
- * Not thread-safe.
+ * <p>Uses {@link RandomAccessFile}, since a {@code FileChannel} closes itself when a thread that uses it is
+ * interrupted. Not thread-safe.
  */
 final class Journal implements Closeable {
 
@@ -38,7 +36,7 @@ final class Journal implements Closeable {
         this.length = length;
     }
 
-    /** Makes a journal without records in {@code path}, whatever is there. */
+    /** Creates an empty journal at {@code path}, overwriting any existing file. */
     static Journal create(Path path) throws IOException {
         Journal journal = new Journal(new RandomAccessFile(path.toFile(), "rw"), HEADER_BYTES);
         try {
@@ -51,7 +49,7 @@ final class Journal implements Closeable {
         }
     }
 
-    /** Goes on with the journal in {@code path} after its first {@code length} bytes; what follows them is cut off. */
+    /** Opens the journal at {@code path} for appending, and truncates it to {@code length} bytes. */
     static Journal resume(Path path, long length) throws IOException {
         Journal journal = new Journal(new RandomAccessFile(path.toFile(), "rw"), length);
         journal.file.setLength(length);
@@ -62,12 +60,12 @@ final class Journal implements Closeable {
         return length;
     }
 
-    /** An empty record for so many bytes of operations, to be filled and {@link #append appended}. */
+    /** Allocates a record with room for the operations, for the caller to fill and {@link #append append}. */
     static ByteBuffer newRecord(int operationsBytes) {
         return ByteBuffer.allocate(FRAME_BYTES + operationsBytes).position(FRAME_BYTES);
     }
 
-    /** Appends a record, from its start to its position. If that fails, nothing of it is there. */
+    /** Appends a record, from the buffer's start to its position. A failed write leaves no partial record. */
     void append(ByteBuffer record) throws IOException {
         int operationsBytes = record.position() - FRAME_BYTES;
         record.putInt(0, operationsBytes);
@@ -100,7 +98,7 @@ final class Journal implements Closeable {
         }
     }
 
-    /** Forces everything appended so far to disk, and only then says in the header that it is there. */
+    /** Fsyncs the appended records, and only then writes the new known length to the header. */
     void force() throws IOException {
         file.getFD().sync();
         writeHeader();

@@ -12,7 +12,6 @@ import java.nio.file.StandardOpenOption;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** What is done with journals as whole files. */
 final class JournalFiles {
 
     private static final int RECORD_BYTES = 1 << 20;
@@ -20,7 +19,7 @@ final class JournalFiles {
 
     private JournalFiles() {}
 
-    /** Writes {@code state} into a new journal in {@code path} and forces it. If that fails, the rest is deleted. */
+    /** Writes {@code state} to a new journal at {@code path} and fsyncs it. Deletes the file on failure. */
     static Journal write(State state, Path path) throws IOException {
         Journal journal = Journal.create(path);
         boolean written = false;
@@ -58,12 +57,12 @@ final class JournalFiles {
         }
     }
 
-    /** Puts {@code next} in the place of {@code path}: after a crash, it is the one or the other. */
+    /** Atomically renames {@code next} to {@code path}, so a crash leaves either the old or the new file. */
     static void replace(Path path, Path next) throws IOException {
         Files.move(next, path, StandardCopyOption.ATOMIC_MOVE);
     }
 
-    /** Makes sure that files made or renamed in {@code directory} are found in it after a crash of the machine. */
+    /** Fsyncs {@code directory}, so that files created or renamed in it survive a machine crash. */
     static void forceDirectory(Path directory) throws IOException {
         try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
             channel.force(true);
@@ -82,11 +81,11 @@ final class JournalFiles {
         try {
             Files.deleteIfExists(path);
         } catch (IOException e) {
-            // It is overwritten by the next rewrite, and never read.
+            // A leftover file is never read, and the next rewrite overwrites it.
         }
     }
 
-    /** FULL if the disk is, CORRUPT otherwise: after any other failure to write, the state of the file is unknown. */
+    /** Maps an I/O error to FULL if the disk is full, and otherwise to CORRUPT, as the file's state is unknown. */
     static StorageException failure(Path directory, IOException cause) {
         boolean full = directory.toFile().getUsableSpace() < ROOM_BYTES;
         return new StorageException(

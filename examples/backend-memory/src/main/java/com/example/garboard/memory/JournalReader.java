@@ -23,7 +23,7 @@ final class JournalReader {
         this.path = path;
     }
 
-    /** Reads all records there are; returns what they make. */
+    /** Replays all complete records, and returns the resulting state. */
     State read() throws IOException, StorageException {
         fileBytes = Files.size(path);
         try (DataInputStream in =
@@ -37,7 +37,7 @@ final class JournalReader {
         return draft.done();
     }
 
-    /** Where the last whole record ends. */
+    /** Returns the file offset at which the last complete record ends. */
     long wholeLength() {
         return wholeLength;
     }
@@ -60,7 +60,7 @@ final class JournalReader {
         }
     }
 
-    /** Reads the next record; returns false if there is no whole one. */
+    /** Replays the next record. Returns false if it is missing, incomplete or fails its checksum. */
     private boolean readRecord(DataInputStream in) throws IOException {
         long left = fileBytes - wholeLength - Journal.FRAME_BYTES;
         if (left < 0) {

@@ -15,11 +15,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * All rows in memory, each batch in a {@link Journal} before anyone sees it.
+ * A backend that keeps all rows in memory, and appends each batch to a {@link Journal} before readers can see it.
  *
- * <p>Threads: {@code state} is published by one volatile write a commit, so a view is one volatile read and waits for
- * nobody. {@code writing} is held while a batch is appended and published, and for the last moment of a rewrite of the
- * journal; {@code maintaining} for the whole of a rewrite or a copy, so that closing waits for it.
+ * <p>Each commit publishes {@code state} with one volatile write, so opening a view never blocks. The {@code writing}
+ * lock is held while a batch is appended and published, and for the last step of a journal rewrite. The
+ * {@code maintaining} lock is held throughout a rewrite or a copy, so that {@link #close} waits for them.
  */
 final class MemoryStorage implements StateMachineStorage {
 
@@ -91,7 +91,7 @@ final class MemoryStorage implements StateMachineStorage {
             }
         });
         State next = draft.done();
-        // A batch that only deletes always passes: it never grows.
+        // A batch that does not grow the data, such as one of deletes, is accepted even above the limit.
         if (next.liveBytes() > liveBytesMax && next.liveBytes() > state.liveBytes()) {
             throw new StorageException(
                     Kind.FULL,
@@ -148,7 +148,7 @@ final class MemoryStorage implements StateMachineStorage {
                 Path path = target.resolve(JOURNAL);
                 JournalFiles.write(state, path).close();
                 JournalFiles.forceDirectory(target);
-                // Last, so that a copy that was broken off does not open.
+                // The marker is written last, so that an interrupted copy cannot be opened.
                 EngineMarker.mark(target, MemoryStorageProvider.NAME);
             } catch (IOException e) {
                 throw JournalFiles.failure(target, e);
@@ -156,7 +156,7 @@ final class MemoryStorage implements StateMachineStorage {
         }
     }
 
-    /** Rewrites the journal if more than half of it is garbage. The writer waits only while the last batches follow. */
+    /** Rewrites the journal if over half of it is garbage. Commits wait only while the last batches are copied. */
     @Override
     public long reclaimSpace(long stepBytesMax) throws StorageException {
         synchronized (maintaining) {
@@ -184,7 +184,7 @@ final class MemoryStorage implements StateMachineStorage {
         Path nextPath = directory.resolve(NEXT_JOURNAL);
         Journal next = JournalFiles.write(snapshot, nextPath);
         try {
-            // Batches that were committed since the snapshot, but for the last few without holding up the writer.
+            // Copy most of the batches committed since the snapshot without blocking the writer.
             long copied = journalBytes;
             next.appendPart(path, snapshotEnd, copied);
             next.force();
@@ -196,12 +196,12 @@ final class MemoryStorage implements StateMachineStorage {
                 journal = next;
                 journalBytes = next.length();
                 next = old;
-                // Before the next batch is synced, which must not be lost with the new name.
+                // Make the rename durable before the next batch is fsynced, or a crash could lose that batch.
                 JournalFiles.forceDirectory(directory);
                 return Math.max(0, old.length() - journal.length());
             }
         } finally {
-            // The old one, or the new one if it did not take the old one's place.
+            // Closes the old journal after a successful swap, and otherwise the new one.
             next.close();
         }
     }
@@ -215,7 +215,7 @@ final class MemoryStorage implements StateMachineStorage {
             closed = true;
             try {
                 force();
-                // A second time, so that the known length that the first one wrote is on disk too.
+                // The second fsync persists the known length, which the first call wrote to the header.
                 force();
                 journal.close();
             } catch (IOException e) {

@@ -10,7 +10,7 @@ import io.garboard.spi.storage.StorageOption;
 import io.garboard.spi.storage.StorageOptions;
 import java.util.List;
 
-/** What the server finds by {@code --backend memory}. */
+/** Provides {@code --backend memory}. */
 public final class MemoryStorageProvider implements StateMachineStorageProvider {
 
     static final String NAME = "memory";
@@ -30,7 +30,7 @@ public final class MemoryStorageProvider implements StateMachineStorageProvider 
         return List.of(LIVE_BYTES_MAX);
     }
 
-    /** In the order that the contract asks for: options first, then whose directory it is, then the directory's lock. */
+    /** Follows the order that the SPI requires: validates the options, claims the directory, then locks it. */
     @Override
     public StateMachineStorage open(StorageConfig config) throws StorageException {
         long liveBytesMax = StorageOptions.of(config, this).wholeNumber(LIVE_BYTES_MAX, 0, Long.MAX_VALUE);

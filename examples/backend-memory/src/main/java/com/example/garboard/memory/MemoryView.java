@@ -7,7 +7,7 @@ import java.util.Arrays;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** A {@link State}, and whether it may still be looked at. Arrays are copied: what was read belongs to the caller. */
+/** A read view of one {@link State}. Returns copies of keys and values, because the caller owns what it reads. */
 final class MemoryView implements ReadView {
 
     private final State state;

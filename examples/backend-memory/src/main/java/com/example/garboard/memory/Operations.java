@@ -8,7 +8,7 @@ import io.garboard.spi.storage.WriteBatch;
 import java.nio.ByteBuffer;
 
 /**
- * A batch as bytes: what a journal record holds.
+ * Encodes and decodes a batch as the payload of a journal record.
  *
  * <pre>
  * put     1 (byte)   table's name: length (byte), ASCII   key: length (int), bytes   value: length (int), bytes
@@ -30,7 +30,6 @@ final class Operations {
         return 2 + table.length() + Integer.BYTES + key.length;
     }
 
-    /** How many bytes {@code batch} takes. */
     static long sizeBytes(WriteBatch batch) throws StorageException {
         long[] sum = {0};
         batch.forEach(new WriteBatch.Visitor() {
@@ -80,7 +79,7 @@ final class Operations {
         out.put(bytes);
     }
 
-    /** Applies everything in {@code in}, whose checksum was right, to {@code draft}. */
+    /** Applies the operations in {@code in} to {@code draft}. The caller must have verified their checksum. */
     static void replay(ByteBuffer in, State.Draft draft) {
         while (in.hasRemaining()) {
             byte kind = in.get();

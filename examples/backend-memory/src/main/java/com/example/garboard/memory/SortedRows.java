@@ -6,10 +6,10 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One table's rows, in the order of their keys. Never changes: {@link #put} and {@link #remove} return another one that
- * shares all but a path of nodes with this one. So whoever holds one holds a snapshot, and needs no lock to read it.
+ * One table's rows, sorted by key. Immutable: {@link #put} and {@link #remove} return a new instance that shares all
+ * but one path of nodes with the old one. Each instance is therefore a snapshot, and reading it needs no lock.
  *
- * <p>An AVL tree: the heights of a node's two children differ by one at most.
+ * <p>Implemented as an AVL tree: the heights of a node's two children differ by at most one.
  */
 final class SortedRows {
 
@@ -21,7 +21,7 @@ final class SortedRows {
         this.root = root;
     }
 
-    /** The value of {@code key}, or null. The array itself, not to be changed. */
+    /** Returns the value of {@code key}, or null. The array is shared, and must not be modified. */
     byte @Nullable [] get(byte[] key) {
         Node node = root;
         while (node != null) {
@@ -34,17 +34,16 @@ final class SortedRows {
         return null;
     }
 
-    /** These rows with {@code key} set to {@code value}. Keeps both arrays. */
+    /** Returns a new tree with {@code key} set to {@code value}. Retains both arrays without copying them. */
     SortedRows put(byte[] key, byte[] value) {
         return new SortedRows(put(root, key, value));
     }
 
-    /** These rows without {@code key}. */
     SortedRows remove(byte[] key) {
         return get(key) == null ? this : new SortedRows(remove(root, key));
     }
 
-    /** Walks the rows from {@code from} on. */
+    /** Returns an iterator over the rows whose keys are at or after {@code from}. */
     Walk walk(byte[] from) {
         return new Walk(root, from);
     }
@@ -88,7 +87,7 @@ final class SortedRows {
         return first;
     }
 
-    /** A node with {@code row}'s key and value between two trees whose heights differ by two at most. */
+    /** Joins {@code row} and two subtrees, whose heights differ by at most two, into a balanced tree. */
     private static Node balanced(@Nullable Node left, Node row, @Nullable Node right) {
         if (left != null && left.height > height(right) + 1) {
             return leaningLeft(left, row, right);
@@ -135,16 +134,16 @@ final class SortedRows {
             this.height = 1 + Math.max(height(left), height(right));
         }
 
-        /** This row between other children. */
+        /** Returns a copy of this node with the given children. */
         Node between(@Nullable Node newLeft, @Nullable Node newRight) {
             return new Node(newLeft, key, value, newRight);
         }
     }
 
-    /** A walk over the rows. Starts before the first. */
+    /** Iterates over rows in key order. Starts before the first row. */
     static final class Walk {
 
-        /** The nodes whose row, and right side, are still to come; the next on top. */
+        /** The stack of nodes whose row and right subtree are not visited yet. The next node is on top. */
         private final Deque<Node> ahead = new ArrayDeque<>();
 
         private @Nullable Node current;
@@ -173,12 +172,12 @@ final class SortedRows {
             return true;
         }
 
-        /** The current row's key; the array itself, not to be changed. */
+        /** Returns the current row's key. The array is shared, and must not be modified. */
         byte[] key() {
             return row().key;
         }
 
-        /** The current row's value; the array itself, not to be changed. */
+        /** Returns the current row's value. The array is shared, and must not be modified. */
         byte[] value() {
             return row().value;
         }

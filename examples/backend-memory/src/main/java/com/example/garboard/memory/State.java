@@ -4,8 +4,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * All tables as of one moment, found by name. Never changes; a batch is applied to a {@link Draft}, which nobody sees
- * before it is whole.
+ * An immutable snapshot of all tables, by name. A batch is applied to a {@link Draft}, which readers do not see until
+ * it is complete.
  */
 final class State {
 
@@ -27,12 +27,12 @@ final class State {
         return tables;
     }
 
-    /** What the rows take in a journal that holds nothing else. */
+    /** Returns the encoded size of all live rows, which is about the size of a freshly rewritten journal. */
     long liveBytes() {
         return liveBytes;
     }
 
-    /** A successor in the making. Confined to the thread that makes it. */
+    /** Returns a mutable copy from which the next state is built. The copy is confined to the calling thread. */
     Draft draft() {
         return new Draft(this);
     }
@@ -47,7 +47,7 @@ final class State {
             this.liveBytes = base.liveBytes;
         }
 
-        /** Keeps both arrays. */
+        /** Sets a row. Retains both arrays without copying them. */
         void put(String table, byte[] key, byte[] value) {
             byte[] old = rows(table).get(key);
             if (old != null) {

@@ -16,7 +16,7 @@ import org.rocksdb.WriteOptions;
  */
 final class CountingBatch implements WriteBatch.Visitor, AutoCloseable {
 
-    /** Outside every table. */
+    /** The key that stores the live byte count. It lies outside every table's key range. */
     private static final byte[] COUNT_KEY = {0};
 
     private static final byte[] LENGTH_ONLY = {};
@@ -61,7 +61,7 @@ final class CountingBatch implements WriteBatch.Visitor, AutoCloseable {
     void write() throws RocksDBException {
         batch.put(COUNT_KEY, ByteBuffer.allocate(Long.BYTES).putLong(liveBytes).array());
         try (WriteOptions options = new WriteOptions()) {
-            // Garboard replays its own WAL after a crash.
+            // Skip RocksDB's WAL, since Garboard replays its own after a crash.
             db.write(options.setDisableWAL(true), batch);
         }
     }

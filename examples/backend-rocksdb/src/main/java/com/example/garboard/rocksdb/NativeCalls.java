@@ -51,7 +51,7 @@ final class NativeCalls {
         });
     }
 
-    /** Frees a handle, unless closing the storage does. */
+    /** Frees a native handle. Does nothing if the storage is closed, since closing frees all handles. */
     void release(Runnable release) {
         lock.readLock().lock();
         try {

@@ -46,7 +46,7 @@ final class RocksStorage implements StateMachineStorage {
 
     RocksStorage(Path directory, DirectoryLock lock, long cacheBytes) throws StorageException {
         this.lock = lock;
-        // A subdirectory, because RocksDB has a LOCK file too.
+        // Use a subdirectory, because RocksDB's LOCK file would clash with Garboard's.
         files = directory.resolve("db");
         closedAt = directory.resolve("closed-at");
         calls = new NativeCalls(files);
@@ -67,19 +67,19 @@ final class RocksStorage implements StateMachineStorage {
                             existing.noneMatch(file -> file.toString().endsWith(".sst")))
                     .setTableFormatConfig(
                             new BlockBasedTableConfig().setBlockCache(cache).setFilterPolicy(filter))
-                    // Keeps file sizes comparable with the live bytes.
+                    // No compression, so that file sizes stay comparable with the live bytes.
                     .setCompressionType(CompressionType.NO_COMPRESSION)
                     .setWriteBufferSize(16 * MIB)
                     .setTargetFileSizeBase(16 * MIB)
                     .setMaxBytesForLevelBase(64 * MIB)
                     .setMaxCompactionBytes(COMPACTION_BYTES_MAX)
                     .setAllowFAllocate(false)
-                    // One large fsync would delay those of Garboard's WAL.
+                    // Flush incrementally: one large fsync would delay the fsyncs of Garboard's WAL.
                     .setBytesPerSync(MIB)
                     .setMaxLogFileSize(MIB)
                     .setKeepLogFileNum(2);
             RocksDB opened = RocksDB.open(options, files.toString());
-            // RocksDB takes a truncated MANIFEST for a torn write, and opens an older state.
+            // RocksDB treats a truncated MANIFEST as a torn write, and silently opens an older state.
             if (sequence.length == Long.BYTES
                     && opened.getLatestSequenceNumber()
                             < ByteBuffer.wrap(sequence).getLong()) {
@@ -168,11 +168,11 @@ final class RocksStorage implements StateMachineStorage {
         });
     }
 
-    /** Compacts on another thread, so that this one can cancel. Returns false if it did. */
+    /** Compacts on another thread, so that the calling thread can cancel. Returns false if it was canceled. */
     private boolean compact(BooleanSupplier unwanted) throws StorageException {
         try (CompactRangeOptions options = new CompactRangeOptions()) {
             options.setBottommostLevelCompaction(CompactRangeOptions.BottommostLevelCompaction.kForceOptimized);
-            // Attaches the flag, before RocksDB copies the options.
+            // This call attaches the cancel flag to the options, which must happen before RocksDB copies them.
             options.setCanceled(false);
             CompletableFuture<Boolean> done = new CompletableFuture<>();
             Runnable compaction = () -> {
@@ -185,7 +185,7 @@ final class RocksStorage implements StateMachineStorage {
             };
             new Thread(compaction, "rocksdb-reclaim").start();
             try {
-                // join ignores interrupts: the options must outlive the compaction.
+                // Uses join, which ignores interrupts, because the options must outlive the compaction.
                 while (!done.copy()
                         .completeOnTimeout(false, 10, TimeUnit.MILLISECONDS)
                         .join()) {
@@ -209,7 +209,7 @@ final class RocksStorage implements StateMachineStorage {
                     db) {
                 views.forEach(RocksView::free);
                 flush();
-                // Only a lower bound for the next open, so it needs no fsync.
+                // The next open uses this sequence number only as a lower bound, so the file needs no fsync.
                 Files.write(
                         closedAt,
                         ByteBuffer.allocate(Long.BYTES)

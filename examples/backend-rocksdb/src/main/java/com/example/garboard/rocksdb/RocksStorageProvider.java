@@ -22,7 +22,7 @@ public final class RocksStorageProvider implements StateMachineStorageProvider {
     private static final StorageOption BLOCK_CACHE = new StorageOption(
             "block-cache-bytes", "33554432", "Size of the block cache, outside the heap: 1 MiB to 1 TiB.");
 
-    /** The library takes up to 20 MB until the process exits, and should not take the disk's last bytes. */
+    /** Free disk space needed to extract the native library: up to 20 MB until the process exits, plus a margin. */
     private static final long EXTRACTION_BYTES = 64 << 20;
 
     @Override
@@ -49,7 +49,7 @@ public final class RocksStorageProvider implements StateMachineStorageProvider {
         }
     }
 
-    /** By itself, RocksDB extracts to java.io.tmpdir, where each killed process would leave a copy. */
+    /** Loads the native library. By default RocksDB extracts it to java.io.tmpdir, where each kill leaks a copy. */
     private static synchronized void loadLibrary(Path directory) throws StorageException {
         if (RocksDB.rocksdbVersion() != null) {
             return;
