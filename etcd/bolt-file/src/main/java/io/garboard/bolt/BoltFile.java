@@ -12,10 +12,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a database that nobody writes to meanwhile. Whatever is in the file, reading it ends, and either gives rows in the
- * order of their keys or says what is wrong.
- *
- * <p>Confined to one thread.
+ * Reads a bbolt database that is not being written to. For any file content, a read terminates, and either delivers
+ * rows in key order or reports the corruption. Confined to one thread.
  */
 public final class BoltFile implements Closeable {
 
@@ -28,12 +26,12 @@ public final class BoltFile implements Closeable {
     private final int pageBytes;
     private final long pages;
     private final TreeMap<String, BucketRoot> buckets = new TreeMap<>();
-    /** What was read last, and what was behind it. */
+    /** The read-ahead buffer, which holds the file's bytes from {@code aheadStart} on. */
     private final ByteBuffer ahead = ByteBuffer.allocate(AHEAD_BYTES).limit(0);
 
     private long aheadStart;
 
-    /** Where a bucket's rows are: on a page, or, if there are few, beside its name. */
+    /** A bucket's root: a page number or, for a small bucket, an inline leaf page. */
     private record BucketRoot(long page, @Nullable ByteBuffer inline) {}
 
     private BoltFile(Path path, BoltSource channel, Meta meta) {
@@ -44,15 +42,15 @@ public final class BoltFile implements Closeable {
     }
 
     /**
-     * Opens a file and reads which buckets there are.
+     * Opens a file and reads its list of buckets.
      *
-     * @throws BoltFormatException if it is no such file, or damaged there
+     * @throws BoltFormatException if the file is not a bbolt database, or its meta pages or bucket list are corrupt
      */
     public static BoltFile open(Path path) throws IOException {
         return open(path, BoltSource.open(path));
     }
 
-    /** The same from any source, which is closed with the result or on failure. {@code path} is for errors. */
+    /** Opens a database from a source, which is closed with the result or on failure. Errors name {@code path}. */
     public static BoltFile open(Path path, BoltSource channel) throws IOException {
         boolean done = false;
         try {
@@ -81,30 +79,28 @@ public final class BoltFile implements Closeable {
         buckets.put(new String(key, StandardCharsets.UTF_8), new BucketRoot(page, inline));
     }
 
-    /** The names of all buckets, in order. */
+    /** Returns the names of all buckets, sorted. */
     public List<String> buckets() {
         return new ArrayList<>(buckets.keySet());
     }
 
-    /** The file's size as it says itself; what is behind that does not belong to it. */
+    /** Returns the database size according to the meta page. Any further bytes in the file are not part of it. */
     public long sizeBytes() {
         return pages * pageBytes;
     }
 
-    /** Takes rows, in the order of their keys. */
+    /** Receives rows in key order. */
     @FunctionalInterface
     public interface Rows {
 
-        /**
-         * Takes one; {@code value} is little-endian, from its position to its limit, and there for the time of the call.
-         */
+        /** Receives one row. The value is the little-endian buffer's remaining bytes, valid only in this call. */
         void row(byte[] key, ByteBuffer value) throws IOException;
     }
 
     /**
-     * Reads all rows of a bucket; none if there is no such bucket.
+     * Reads all rows of a bucket. A missing bucket has no rows.
      *
-     * @throws BoltFormatException if a page is damaged; rows before it have been given
+     * @throws BoltFormatException if a page is corrupt; earlier rows have already been delivered
      */
     public void read(String bucket, Rows rows) throws IOException {
         BucketRoot root = buckets.get(bucket);
@@ -118,14 +114,14 @@ public final class BoltFile implements Closeable {
             rows.row(key, value);
         });
         if (root.inline != null) {
-            // A reader that throws leaves the buffer's limit at its row.
+            // Use a duplicate, because a callback that throws would leave the buffer's limit changed.
             walk.leaf(root.inline.duplicate().order(ByteOrder.LITTLE_ENDIAN), 0);
         } else {
             walk.walk(root.page);
         }
     }
 
-    /** Reads a page with all that it spans; into {@code into} if it has the room. */
+    /** Reads a page and its overflow pages. Reuses {@code into} if it is large enough. */
     ByteBuffer page(long number, @Nullable ByteBuffer into) throws IOException {
         if (number < 2 || number >= pages) {
             throw damaged("page " + number + " is out of range; the page count is " + pages);
@@ -156,7 +152,7 @@ public final class BoltFile implements Closeable {
         return page.flip();
     }
 
-    /** Has this part of the file in memory. Pages mostly follow each other. */
+    /** Loads the given part of the file into the read-ahead buffer if needed. Most page reads are sequential. */
     private void readAhead(long position, int length) throws IOException {
         if (position < aheadStart || position + length > aheadStart + ahead.limit()) {
             aheadStart = position;
@@ -190,10 +186,10 @@ public final class BoltFile implements Closeable {
         channel.close();
     }
 
-    /** What a valid meta page says. */
+    /** The fields of a valid meta page. */
     private record Meta(int pageBytes, long root, long pages, long transaction) {
 
-        /** The newer of the two. The second lies behind the first, whose size only a valid one tells. */
+        /** Returns the newer valid meta page. If the first is invalid, tries each page size to find the second. */
         static Meta find(Path path, BoltSource channel) throws IOException {
             Meta first = read(channel, 0);
             Meta second = first == null ? null : read(channel, first.pageBytes);

@@ -3,7 +3,7 @@ package io.garboard.bolt;
 import java.io.IOException;
 import java.io.Serial;
 
-/** A file is not as bbolt writes it. The message names it and says in what. */
+/** Thrown if a file is not a valid bbolt database. The message describes the defect. */
 public final class BoltFormatException extends IOException {
 
     @Serial

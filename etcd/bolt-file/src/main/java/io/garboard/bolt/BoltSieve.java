@@ -7,8 +7,8 @@ import java.nio.ByteOrder;
 import java.util.function.BiPredicate;
 
 /**
- * A database of {@link BoltWriter}'s without the leaves that have no wanted row, which read as empty. It is built from a
- * stream, so a few rows of a large compressed file cost one pass and little space.
+ * A filtered copy of a {@link BoltWriter} database, in which leaves without a wanted row read as empty. It is built
+ * from a stream, so extracting a few rows from a large compressed file costs one pass and little space.
  */
 public final class BoltSieve implements BoltSource {
     private static final int PAGE_BYTES = BoltWriter.PAGE_BYTES;
@@ -32,9 +32,9 @@ public final class BoltSieve implements BoltSource {
     }
 
     /**
-     * Reads exactly the database's pages. The result closes {@code storage}.
+     * Filters a database, reading exactly its pages from the stream. Closing the result closes {@code storage}.
      *
-     * @param wanted takes the key and value of rows of any bucket: their names come only at the end of the file
+     * @param wanted tests a row's key and value, in every bucket, since bucket names come only at the end of the file
      */
     public static BoltSource of(InputStream in, BiPredicate<ByteBuffer, ByteBuffer> wanted, Storage storage)
             throws IOException {
@@ -55,7 +55,7 @@ public final class BoltSieve implements BoltSource {
                     || overflow >= Math.min(pages - number, Integer.MAX_VALUE / PAGE_BYTES)) {
                 throw new BoltFormatException("page " + number + " has a corrupt header");
             }
-            // The file's hash comes last, so a corrupt length must not exhaust the heap first.
+            // The file's hash is verified only at the end, so keep a corrupt length from exhausting the heap.
             if (overflow > Runtime.getRuntime().maxMemory() / 6 / PAGE_BYTES) {
                 throw new BoltFormatException("page " + number
                         + " has a corrupt header, or needs a larger heap for its " + overflow + " further pages");

@@ -8,32 +8,32 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Writes a database from its first byte to its last, in little memory. The first page says how many there are, so the same
- * rows are put twice: into a writer that only {@link #measure measures}, and then into one that {@link #write writes}.
+ * Writes a bbolt database sequentially, in little memory. The first page holds the page count, so the caller puts the
+ * same rows twice: into a writer that only {@link #measure measures}, and then into one that {@link #write writes}.
  *
- * <p>Buckets come in the order of their names, and rows in that of their keys, both as unsigned bytes. Rows of a bucket lie
- * on leaves in that order, with the branches above them behind the last page that they lead to; the list of buckets is the
- * last page. There is no list of free pages: nothing is free, and bbolt finds that out by itself, as etcd has it do anyway.
+ * <p>Buckets must come in name order and rows in key order, both as unsigned bytes. Leaves are written in that order,
+ * each branch page after its children, and the bucket list last. No free list is written: no page is free, and bbolt
+ * rebuilds the list on opening, as it always does in etcd.
  *
  * <p>Confined to one thread.
  */
 public final class BoltWriter {
 
-    /** The size that etcd's own files have on Linux. */
+    /** The page size of etcd's own files on Linux. */
     public static final int PAGE_BYTES = 4096;
 
     private static final long FIRST_PAGE = 2;
     private static final long NO_FREE_LIST = -1;
-    /** The first meta page has this one, the second that before it. */
+    /** The transaction id of the first meta page. The second meta page has the preceding id. */
     private static final long TRANSACTION = 2;
 
-    /** Gives room for the file's pages, in order. */
+    /** Provides the buffers that the file's pages are written to, in file order. */
     @FunctionalInterface
     public interface Sink {
 
         /**
-         * Room for the next so many bytes, which are written before it is asked again, from the position of what it returns
-         * on. They must be zeros, and it little-endian.
+         * Returns a little-endian buffer with {@code sizeBytes} zero bytes at its position. The writer fills them
+         * before the next call.
          */
         ByteBuffer room(int sizeBytes) throws IOException;
     }
@@ -48,7 +48,7 @@ public final class BoltWriter {
     private final PageBuilder buckets = new PageBuilder(true);
     private String bucket = "";
     private final PageBuilder leaf = new PageBuilder(true);
-    /** Above the leaves, the lowest first. */
+    /** The unfinished branch page of each tree level, the lowest first. */
     private final List<PageBuilder> branches = new ArrayList<>();
 
     private byte[] lastKey = {};
@@ -59,15 +59,12 @@ public final class BoltWriter {
         this.measures = measures;
     }
 
-    /**
-     * A writer whose {@link #finish} tells how many pages the rows take. What is put into it need not have the values'
-     * bytes.
-     */
+    /** Returns a writer that only counts pages, for {@link #finish} to return. Values need not be filled in. */
     public static BoltWriter measure() {
         return new BoltWriter(NOWHERE, 0, true);
     }
 
-    /** A writer for the same rows once more. */
+    /** Returns a writer that writes to {@code sink}. It must get the same rows that were measured. */
     public static BoltWriter write(Sink sink, long pages) throws IOException {
         BoltWriter writer = new BoltWriter(sink, pages, false);
         for (long number = 0; number < FIRST_PAGE; number++) {
@@ -87,12 +84,12 @@ public final class BoltWriter {
         room.position(end);
     }
 
-    /** Whether the bytes of values are of no use. */
+    /** Whether this writer only counts pages, so that the caller need not fill in values. */
     public boolean isMeasuring() {
         return measures;
     }
 
-    /** The rows that are put next are this bucket's. There may be so many buckets as fit on one page. */
+    /** Starts the bucket that receives the following rows. The list of all buckets must fit on one page. */
     public void beginBucket(String name) throws IOException {
         endBucket();
         if (name.compareTo(bucket) <= 0) {
@@ -103,10 +100,9 @@ public final class BoltWriter {
     }
 
     /**
-     * Adds a row, whose value is put into the buffer that is returned, from its position to its limit, before the next
-     * call.
+     * Adds a row. The caller must fill the remaining bytes of the returned buffer with the value before the next call.
      *
-     * @throws IllegalArgumentException if the key does not follow the last
+     * @throws IllegalArgumentException if the key is not greater than the previous key
      */
     public ByteBuffer put(byte[] key, int valueBytes) throws IOException {
         if (Arrays.compareUnsigned(key, lastKey) <= 0) {
@@ -154,7 +150,7 @@ public final class BoltWriter {
         }
         byte[] name = bucket.getBytes(StandardCharsets.UTF_8);
         if (leaf.isEmpty()) {
-            // A bucket without a row has its one page, which is empty, in its value.
+            // An empty bucket is stored inline: its value contains an empty leaf page.
             buckets.addRow(name, Format.ROOT_BYTES + Format.PAGE_HEADER_BYTES, Format.BUCKET)
                     .put(PageBuilder.blank(Format.ROOT_BYTES + Format.PAGE_HEADER_BYTES)
                             .putShort(Format.ROOT_BYTES + Format.FLAGS_AT, (short) Format.LEAF));
@@ -166,7 +162,7 @@ public final class BoltWriter {
         branches.clear();
     }
 
-    /** Writes the branches that are left, from this level up; returns the page that leads to all. */
+    /** Writes the unfinished branch pages from this level up, and returns the number of the root page. */
     private long topOf(int level) throws IOException {
         PageBuilder branch = branches.get(level);
         boolean isTop = level == branches.size() - 1;
@@ -183,10 +179,9 @@ public final class BoltWriter {
     }
 
     /**
-     * Writes the end.
+     * Writes the remaining pages, and returns the total page count.
      *
-     * @return how many pages there are
-     * @throws IllegalStateException if that is not what was measured
+     * @throws IllegalStateException if the count differs from the measured one
      */
     public long finish() throws IOException {
         endBucket();

@@ -2,12 +2,12 @@ package io.garboard.bolt;
 
 import java.nio.ByteBuffer;
 
-/** The numbers of the format that reader and writer share; the package's description has the layout. */
+/** Constants of the bbolt file format. The package documentation describes the layout. */
 final class Format {
 
     static final int PAGE_HEADER_BYTES = 16;
     static final int ENTRY_BYTES = 16;
-    /** A root bucket: the number of its page, and a sequence that etcd does not use. */
+    /** The size of a bucket header: the root page number, and a sequence that etcd does not use. */
     static final int ROOT_BYTES = 16;
 
     static final int FLAGS_AT = 8;
@@ -18,7 +18,7 @@ final class Format {
     static final int LEAF = 2;
     static final int META = 4;
 
-    /** Of an entry in a leaf. */
+    /** The flag that marks a leaf entry as a bucket. */
     static final int BUCKET = 1;
 
     static final int MAGIC = 0xED0CDAED;
@@ -34,7 +34,6 @@ final class Format {
 
     private Format() {}
 
-    /** The checksum of a meta page. */
     static long checksum(ByteBuffer page) {
         long hash = FNV_OFFSET;
         for (int at = PAGE_HEADER_BYTES; at < META_CHECKSUM_AT; at++) {

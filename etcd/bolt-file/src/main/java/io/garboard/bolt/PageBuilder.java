@@ -4,19 +4,19 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
 
-/** A leaf or branch page as it fills. */
+/** Collects the entries of one leaf or branch page, and encodes the page. */
 final class PageBuilder {
 
     private static final int HUGE_ROW_PAGES = 32;
 
     private final boolean leaf;
 
-    /** Keys and values, one behind the other. */
+    /** The entries' keys and values, concatenated. */
     private ByteBuffer content = ByteBuffer.allocate(1 << 13);
 
     private int contentBytes;
     private int[] keyBytes = new int[64];
-    /** Of a value; or the page that a branch's entry leads to. */
+    /** For each entry, the value's size in a leaf, or the child's page number in a branch. */
     private long[] rest = new long[64];
 
     private int[] flags = new int[64];
@@ -35,7 +35,7 @@ final class PageBuilder {
         return count;
     }
 
-    /** The page that the first entry of a branch leads to. */
+    /** Returns the page number of a branch's first child. */
     long firstChild() {
         return rest[0];
     }
@@ -45,8 +45,9 @@ final class PageBuilder {
     }
 
     /**
-     * Whether an entry belongs on this page, which spans as many as it needs. As in bbolt, a leaf has at least two rows, since one
-     * of just over 4 KiB would leave half of its two pages empty. A huge row wastes little alone, and readers then need less memory.
+     * Whether an entry belongs on this page, including its overflow pages. As in bbolt, a leaf takes at least two rows,
+     * since one of just over 4 KiB would leave half of its two pages empty. A huge row is exempt: it wastes little
+     * space alone, and readers then need less memory.
      */
     boolean takes(int keyLength, int valueBytes) {
         return count == 0
@@ -59,12 +60,11 @@ final class PageBuilder {
         return Format.PAGE_HEADER_BYTES + (long) entries * Format.ENTRY_BYTES + contentBytes;
     }
 
-    /** Adds an entry to a branch. */
     void addChild(byte[] key, long page) {
         add(key, 0, page, 0);
     }
 
-    /** Adds an entry to a leaf, and returns the room for its value. */
+    /** Adds an entry to a leaf, and returns the buffer to write its value to. */
     ByteBuffer addRow(byte[] key, int valueBytes, int entryFlags) {
         add(key, valueBytes, valueBytes, entryFlags);
         return content.limit(contentBytes).position(contentBytes - valueBytes);
@@ -93,12 +93,12 @@ final class PageBuilder {
         count++;
     }
 
-    /** How many pages it spans. */
+    /** Returns the number of file pages that the entries need, including overflow pages. */
     int pages() {
         return Math.toIntExact((sizeBytes(count, contentBytes) + BoltWriter.PAGE_BYTES - 1) / BoltWriter.PAGE_BYTES);
     }
 
-    /** Writes it as page {@code number}; {@code target} is little-endian, and has zeros where {@link #pages} go. */
+    /** Encodes the page. {@code target} must be little-endian, and zeroed for {@link #pages} pages. */
     void encode(ByteBuffer target, long number) {
         int start = target.position();
         target.putLong(number)
@@ -119,13 +119,12 @@ final class PageBuilder {
         target.position(start + pages() * BoltWriter.PAGE_BYTES);
     }
 
-    /** Begins the next page. */
     void clear() {
         count = 0;
         contentBytes = 0;
     }
 
-    /** A page of zeros, little-endian. */
+    /** Returns a zeroed, little-endian buffer. */
     static ByteBuffer blank(int sizeBytes) {
         return ByteBuffer.allocate(sizeBytes).order(ByteOrder.LITTLE_ENDIAN);
     }

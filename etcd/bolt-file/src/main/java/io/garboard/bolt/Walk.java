@@ -8,14 +8,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One way through a tree, from its first entry to its last. Keys must ascend from one page to the next, those of branches
- * too, so no page with keys can be visited twice, and a way that leads in a circle ends.
+ * One in-order traversal of a B+tree. Keys must ascend across all pages, including branches, so no page with keys can
+ * be visited twice, and a cycle in a corrupt file is detected.
  */
 final class Walk {
 
     private static final int DEPTH_MAX = 64;
 
-    /** Takes what is on leaves. */
+    /** Receives the entries of leaf pages. */
     interface Entries {
 
         void entry(byte[] key, ByteBuffer value, boolean isBucket) throws IOException;
@@ -23,11 +23,11 @@ final class Walk {
 
     private final BoltFile file;
     private final Entries entries;
-    /** One for each level, used again for the next page there. */
+    /** One reusable page buffer for each tree level. */
     private final List<@Nullable ByteBuffer> pages = new ArrayList<>();
 
     private byte @Nullable [] lastKey;
-    /** Whether the last key was a branch's, which the page below may begin with. */
+    /** Whether the last key came from a branch page, so that the child page's first key may equal it. */
     private boolean isBound;
 
     Walk(BoltFile file, Entries entries) {
@@ -67,7 +67,7 @@ final class Walk {
         }
     }
 
-    /** The next key is this one. */
+    /** Checks that the key is in order after the last key, and records it as the new last key. */
     private void follow(byte[] key, boolean isFirst, long number) throws IOException {
         int order = lastKey == null ? 1 : Arrays.compareUnsigned(key, lastKey);
         if (order < 0 || (order == 0 && !(isBound && isFirst))) {
@@ -93,7 +93,7 @@ final class Walk {
         return count;
     }
 
-    /** Gives the entries of a leaf, which may be a part of another page. */
+    /** Passes a leaf's entries to the callback. The leaf may be that of an inline bucket. */
     void leaf(ByteBuffer page, long number) throws IOException {
         if (page.limit() < Format.PAGE_HEADER_BYTES || page.getShort(Format.FLAGS_AT) != Format.LEAF) {
             throw file.damaged("an inline bucket is not a leaf page");

@@ -6,7 +6,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Reads a list whose items are separated by commas. Spaces around an item, and empty items, do not count. */
+/** Parses comma-separated lists. Whitespace around an item, and empty items, are ignored. */
 public final class CommaLists {
 
     private static final Pattern QUOTED_ITEM = Pattern.compile("([^=,]+=)\"((?:[^\"]++|\"\")*+)\"\\s*(?:,|$)");
@@ -14,9 +14,10 @@ public final class CommaLists {
     private CommaLists() {}
 
     /**
-     * Returns the items in their order.
+     * Returns the items in order.
      *
-     * @throws IllegalArgumentException if the list has another notation, which would be misread; the message does not quote it
+     * @throws IllegalArgumentException if the list seems to use brackets or another separator; the message omits the
+     *     text
      */
     public static List<String> parse(String text) {
         List<String> items = Stream.of(text.split(",", -1))
@@ -27,7 +28,7 @@ public final class CommaLists {
             if (item.lines().count() > 1 || item.matches("/\\S*\\s+/.*")) {
                 throw new IllegalArgumentException("separate the items of a list with commas");
             }
-            // An IPv6 address has brackets too.
+            // Reject a bracketed list, but not an IPv6 address in brackets.
             if (item.startsWith("[")
                     && !item.matches("\\[[\\p{XDigit}.]*:[^\\]]*].*")
                     && text.strip().endsWith("]")) {
@@ -38,8 +39,8 @@ public final class CommaLists {
     }
 
     /**
-     * Reads {@code key=value} items. A value with commas stands in double quotes, and doubles its own. Around any other value,
-     * quotes are part of it.
+     * Parses {@code key=value} items. A value that contains commas must be in double quotes, with its own quotes
+     * doubled. Quotes around any other value are part of the value.
      */
     public static List<String> parseAssignments(String text) {
         List<String> items = new ArrayList<>();

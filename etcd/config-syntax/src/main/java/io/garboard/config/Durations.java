@@ -8,17 +8,17 @@ import java.util.regex.Pattern;
 /** The duration syntax of flags and configuration files: Go's, plus {@code d} for 24 hours. */
 public final class Durations {
 
-    /** For error messages. */
+    /** Describes the expected syntax, for error messages. */
     public static final String EXPECTED = "a duration such as 30d or 1h30m, in ms, s, m, h or d";
 
     private static final Pattern DURATION_PART = Pattern.compile("(\\d+\\.?\\d*|\\.\\d+)(ns|us|µs|μs|ms|s|m|h|d)");
 
-    /** More make no difference, and no long. */
+    /** Further fraction digits are ignored: they are insignificant, and could overflow a long. */
     private static final int FRACTION_DIGITS_MAX = 18;
 
     private Durations() {}
 
-    /** Empty if {@code text} is not a duration. Only 0 needs no unit. */
+    /** Parses a duration, or returns empty if {@code text} is invalid. Every number but a lone 0 needs a unit. */
     public static Optional<Duration> parse(String text) {
         boolean negative = text.startsWith("-");
         String unsigned = negative || text.startsWith("+") ? text.substring(1) : text;
@@ -42,7 +42,7 @@ public final class Durations {
         return Optional.of(Duration.ofNanos(negative ? -nanos : nanos));
     }
 
-    /** With a fraction as inexact as Go's. Without BigDecimal, which takes 40 ms of a start to get ready. */
+    /** Converts to nanoseconds, rounding fractions as Go does. Avoids BigDecimal, which adds 40 ms to startup. */
     private static long nanos(String number, long unitNanos) {
         int point = number.indexOf('.');
         String whole = point < 0 ? number : number.substring(0, point);

@@ -11,7 +11,7 @@ import java.nio.file.NotDirectoryException;
 import java.util.Objects;
 import java.util.regex.Pattern;
 
-/** An exception as one line for an operator, without class names. */
+/** Formats an exception as one line for an operator, without class names. */
 public final class ErrorText {
     private static final Pattern CLASS_NAME = Pattern.compile("\\b(?:[a-z]\\w*\\.){2,}[\\w$]*(?:Exception|Error): ");
 
@@ -31,7 +31,7 @@ public final class ErrorText {
         }
         String text = Objects.requireNonNullElse(
                 failure.getMessage(), failure instanceof EOFException ? "unexpected end of file" : "no details");
-        // Many messages quote a cause whose meaning is all in its class.
+        // Many messages embed a cause's toString(), in which only the class name says what went wrong.
         for (Throwable cause = failure.getCause(); cause != null; cause = cause.getCause()) {
             text = text.replace(cause.toString(), describe(cause));
         }

@@ -10,17 +10,15 @@ import java.util.stream.Stream;
  * A URL as etcd's flags take it: {@code http://HOST:PORT}, {@code https://HOST:PORT}, {@code unix://PATH} or
  * {@code unixs://PATH} (TLS over a unix socket).
  *
- * @param scheme how to speak
  * @param host an address or name without brackets; empty for all addresses, and for unix sockets
  * @param port 0 lets the system choose; 0 for unix sockets too
- * @param path the file of a unix socket (host and path run together, as etcd does); empty otherwise
+ * @param path the file of a unix socket (the URL's host and path concatenated, as in etcd); empty otherwise
  */
 public record ListenUrl(Scheme scheme, String host, int port, String path) {
 
     private static final Pattern IPV4 = Pattern.compile("(\\d{1,3})\\.(\\d{1,3})\\.(\\d{1,3})\\.(\\d{1,3})");
     private static final Pattern PORT = Pattern.compile("0*\\d{1,5}");
 
-    /** How a listener speaks. */
     public enum Scheme {
         HTTP,
         HTTPS,
@@ -42,9 +40,9 @@ public record ListenUrl(Scheme scheme, String host, int port, String path) {
     }
 
     /**
-     * Reads a URL as etcd does. {@code unix://name} and {@code unix://dir/name} are relative to the working directory.
+     * Parses a URL as etcd does. {@code unix://name} and {@code unix://dir/name} are relative to the working directory.
      *
-     * @throws IllegalArgumentException with etcd's sentence
+     * @throws IllegalArgumentException if the URL is invalid, with etcd's error message
      */
     public static ListenUrl parse(String given) {
         String text = given.strip();
@@ -109,17 +107,17 @@ public record ListenUrl(Scheme scheme, String host, int port, String path) {
         return new ListenUrl(scheme, host, Integer.parseInt(port), "");
     }
 
-    /** The same place with another port, e.g. the one the system chose. */
+    /** Returns this URL with another port, such as the one that the system chose. */
     public ListenUrl withPort(int actualPort) {
         return new ListenUrl(scheme, host, actualPort, path);
     }
 
-    /** What a server's certificate must be valid for. For a unix socket that is its file name up to a colon, as in etcd. */
+    /** Returns the name to verify a certificate against. As in etcd, a unix socket uses its file name up to a colon. */
     public String serverName() {
         return scheme.isUnix() ? path.substring(path.lastIndexOf('/') + 1).replaceFirst(":.*", "") : host;
     }
 
-    /** Whether both lead to one socket, however their hosts are spelled. May ask the system's resolver, and block. */
+    /** Whether both URLs denote the same socket, however their hosts are spelled. May block on a DNS lookup. */
     public boolean isSameAddress(ListenUrl other) {
         if (scheme != other.scheme || port != other.port || host.isEmpty() || other.host.isEmpty()) {
             return equals(other);
@@ -132,12 +130,12 @@ public record ListenUrl(Scheme scheme, String host, int port, String path) {
         }
     }
 
-    /** Whether it means all addresses, which a listener may and an advertised URL must not. */
+    /** Whether the host is empty, which means all addresses. That is valid for listening, not for advertising. */
     public boolean isHostMissing() {
         return !scheme.isUnix() && host.isEmpty();
     }
 
-    /** Whether a listener can bind to it without asking a name server: a unix socket, localhost or a literal address. */
+    /** Whether a listener can bind to this URL without DNS: a unix socket, localhost or an IP address. */
     public boolean isBindable() {
         return scheme.isUnix() || host.equals("localhost") || isIpLiteral(host);
     }

@@ -2,11 +2,11 @@ package io.garboard.config;
 
 import java.util.HexFormat;
 
-/** Escapes the characters with which users' text could control a terminal, forge a line or reorder one. */
+/** Escapes the characters with which untrusted text could control a terminal, or forge or reorder a line. */
 public final class Printable {
     private Printable() {}
 
-    /** The escapes are JSON's, so compact JSON keeps its meaning. Backslashes stay: escaping twice changes nothing. */
+    /** Applies JSON escapes, so compact JSON keeps its meaning. Idempotent, because backslashes are not escaped. */
     public static String escape(String text) {
         StringBuilder out = new StringBuilder(text.length());
         for (int i = 0; i < text.length(); i++) {

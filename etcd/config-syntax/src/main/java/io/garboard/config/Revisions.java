@@ -15,7 +15,7 @@ public final class Revisions {
 
     public static OptionalLong parse(String text) {
         String bare = text.strip().toLowerCase(Locale.ROOT).replace("_", "");
-        // The dot may separate thousands.
+        // Reject a number such as 1.000 as ambiguous: the dot may be a thousands separator.
         if (bare.matches("\\d{1,3}\\.\\d{3}")) {
             return OptionalLong.empty();
         }

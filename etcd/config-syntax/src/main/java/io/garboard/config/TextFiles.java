@@ -24,9 +24,9 @@ public final class TextFiles {
     private TextFiles() {}
 
     /**
-     * The content without its BOM.
+     * Returns the file's content without its byte order mark.
      *
-     * @throws IOException with cause and next step, for the caller to put after the file's name
+     * @throws IOException with the cause and a remedy as its message, for the caller to append to the file's name
      */
     public static String read(Path file) throws IOException {
         try {
@@ -41,7 +41,7 @@ public final class TextFiles {
         }
     }
 
-    /** The content as UTF-8 without a BOM, in an array for the caller to wipe: a secret never becomes a String. */
+    /** Returns the content as UTF-8 without a BOM, and never as a String. The caller must wipe the array. */
     public static byte[] readSecret(Path file) throws IOException {
         ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
         CharBuffer chars = skipBom(bytes).decode(bytes);
@@ -54,7 +54,7 @@ public final class TextFiles {
         return content;
     }
 
-    /** The file that an option of a key service names, if it is set. */
+    /** Returns the path that a key service option names, or empty if the option is not set. */
     public static Optional<Path> path(KeyServiceOptions options, KeyServiceOption option) throws KeyServiceException {
         try {
             return options.optionalText(option).map(Path::of);

@@ -8,7 +8,10 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Reads a point in time, in RFC 3339 or as {@code date} and {@code git} print it. A time without a zone is ambiguous. */
+/**
+ * Parses a time in RFC 3339, or in the ISO formats of {@code date} and {@code git}. A time without a zone is rejected
+ * as ambiguous.
+ */
 public final class Times {
 
     public static final String EXPECTED = "a time with a zone, such as 2026-12-17T09:30:00Z";

@@ -32,7 +32,7 @@ public final class YamlDocument {
     private final Optional<Node> root;
     private final Map<String, String> literal = new LinkedHashMap<>();
 
-    /** Parses {@code text}; messages call it {@code file}. */
+    /** Parses {@code text}. Error messages use {@code file} as its name. */
     public YamlDocument(String text, String file) throws InvalidConfigException {
         this.file = file;
         List<Node> documents = compose(text);
@@ -53,22 +53,21 @@ public final class YamlDocument {
         }
     }
 
-    /** Empty for a file without content. Its mappings have unique scalar keys and no merge keys. */
+    /** Returns the root node; empty for an empty file. All mappings have unique scalar keys and no merge keys. */
     public Optional<Node> root() {
         return root;
     }
 
-    /** The text of a top-level key with exactly this name, without merge keys; empty if there is none. */
+    /** Returns the scalar value of the top-level key with exactly this name, ignoring merge keys; empty if none. */
     public String literal(String key) {
         return literal.getOrDefault(key, "");
     }
 
-    /** One message for each value that lost to another, which its author may not expect. */
+    /** Returns a message for each value that was ignored: a duplicate key, a merge conflict or a second document. */
     public List<String> ambiguities() {
         return List.copyOf(ambiguities);
     }
 
-    /** The key of a field in any mapping of {@link #root}. */
     public static String key(NodeTuple field) {
         return ((ScalarNode) field.getKeyNode()).getValue();
     }
@@ -86,7 +85,7 @@ public final class YamlDocument {
             } catch (MarkedYamlEngineException e) {
                 Optional<Mark> mark = e.getProblemMark();
                 if (mark.isEmpty() || !replaceTab(text, mark.get())) {
-                    // An unquoted password that starts with * reads as an alias.
+                    // Omit the alias's name: it may be an unquoted password that starts with *.
                     String problem = e.getProblem().replaceFirst("(undefined alias).*", "$1");
                     throw new InvalidConfigException(
                             file + " is not YAML" + line(mark) + ": " + problem + "; check indentation and quotes");
@@ -97,7 +96,10 @@ public final class YamlDocument {
         }
     }
 
-    /** YAML allows tabs between tokens, but the library stops at them. Tabs in values and indentation stay. */
+    /**
+     * Replaces the tab at {@code mark} with a space, unless it is indentation, and returns whether it did. YAML allows
+     * tabs between tokens, but SnakeYAML rejects them.
+     */
     private static boolean replaceTab(StringBuilder text, Mark mark) {
         int index = text.offsetByCodePoints(0, mark.getIndex());
         if (index == text.length() || text.charAt(index) != '\t') {
@@ -139,7 +141,7 @@ public final class YamlDocument {
             }
             if (key.getValue().equals("<<")) {
                 for (NodeTuple merged : merged(field.getValueNode())) {
-                    // YAML lets the explicit key win; etcd's parser, whichever comes last.
+                    // Ambiguous: in YAML the explicit key wins, but in etcd's parser the later one does.
                     noteConflict(own.get(key(merged)), merged, "overrides a later merge key; put << first");
                     all.put(key(merged), merged);
                 }

@@ -17,10 +17,7 @@ import org.snakeyaml.engine.v2.nodes.ScalarNode;
 import org.snakeyaml.engine.v2.nodes.SequenceNode;
 import org.snakeyaml.engine.v2.nodes.Tag;
 
-/**
- * A mapping of a YAML document, whose fields know their lines: what is wrong with one is said with its line, and with
- * what would be right. Immutable.
- */
+/** Typed access to one mapping of a YAML document. Errors name the line and the expected value. Immutable. */
 public final class YamlSection {
 
     private final String file;
@@ -29,7 +26,7 @@ public final class YamlSection {
     private final Map<String, Node> fields = new LinkedHashMap<>();
     private final Map<String, Node> keys = new LinkedHashMap<>();
 
-    /** What a configuration says is not right; the message says where, and what would be. */
+    /** Thrown for an invalid configuration. The message gives the location and what was expected. */
     public static final class InvalidConfigException extends IOException {
 
         private static final long serialVersionUID = 1;
@@ -43,10 +40,10 @@ public final class YamlSection {
         }
     }
 
-    /** Reads a document; messages call it {@code file}. */
+    /** Parses a document and returns its top-level mapping. Error messages use {@code file} as its name. */
     public static YamlSection read(String text, String file) throws InvalidConfigException {
         YamlDocument document = new YamlDocument(text, file);
-        // Like an unknown key: a lost value could leave Secrets in plaintext, or expire backups early.
+        // Ambiguities are errors: an ignored value could leave Secrets in plaintext, or expire backups early.
         if (!document.ambiguities().isEmpty()) {
             throw new InvalidConfigException(document.ambiguities().get(0));
         }
@@ -54,7 +51,7 @@ public final class YamlSection {
         return new YamlSection(file, "the configuration", root);
     }
 
-    /** The mapping {@code node}; {@code name} is what messages call it. */
+    /** Wraps the mapping {@code node}, which error messages refer to as {@code name}. */
     private YamlSection(String file, String name, Node node) throws InvalidConfigException {
         this.file = file;
         this.name = name;
@@ -69,7 +66,7 @@ public final class YamlSection {
         }
     }
 
-    /** Refuses any key that is not among {@code known}. */
+    /** Throws if this mapping has a key that is not in {@code known}. */
     public void allowOnly(Collection<String> known) throws InvalidConfigException {
         for (Map.Entry<String, Node> key : keys.entrySet()) {
             if (!known.contains(key.getKey())) {
@@ -81,17 +78,16 @@ public final class YamlSection {
         }
     }
 
-    /** Its keys, as they are written. */
     public Collection<String> names() {
         return fields.keySet();
     }
 
-    /** A mapping under a key that has to be there. */
+    /** Returns the mapping under a required key. */
     public YamlSection section(String key) throws InvalidConfigException {
         return new YamlSection(file, key, required(key));
     }
 
-    /** The sections of a list; none if the key is missing. A single section may stand without the list. */
+    /** Returns the mappings listed under a key; none if it is missing. A single mapping counts as a list of one. */
     public List<YamlSection> sections(String key) throws InvalidConfigException {
         Node value = fields.get(key);
         List<YamlSection> sections = new ArrayList<>();
@@ -103,7 +99,7 @@ public final class YamlSection {
         return sections;
     }
 
-    /** A single value that has to be there. */
+    /** Returns the scalar value of a required key. */
     public String text(String key) throws InvalidConfigException {
         return scalar(required(key), key);
     }
@@ -113,8 +109,8 @@ public final class YamlSection {
         if (value == null) {
             return fallback;
         }
-        // A single word, such as "default", would be a prefix that leaves Secrets in clear. A name with spaces may
-        // contain a comma.
+        // A scalar counts as a list only if it is one path, or comma-separated items without spaces. A single word such
+        // as "default" would become a prefix that covers no Secrets, and a name with spaces may contain a comma.
         if (value instanceof ScalarNode scalar
                 && scalar.getValue().strip().matches("/[^\\s,]*|[^\\s,]+(\\s*,\\s*[^\\s,]+)++")) {
             try {
@@ -145,7 +141,7 @@ public final class YamlSection {
         };
     }
 
-    /** A number between two others, or {@code fallback} if the key is not there. */
+    /** Returns an integer from {@code min} to {@code max} inclusive, or {@code fallback} if the key is absent. */
     public int wholeNumber(String key, int fallback, int min, int max) throws InvalidConfigException {
         Node value = fields.get(key);
         if (value == null) {
@@ -157,12 +153,12 @@ public final class YamlSection {
                 return number;
             }
         } catch (NumberFormatException e) {
-            // Falls through to the same refusal as a number out of range.
+            // Reported below, like a number that is out of range.
         }
         throw badValue(value, key, "a whole number from " + min + " to " + max);
     }
 
-    /** A time between two others, or {@code fallback} if the key is not there. */
+    /** Returns a duration from {@code min} to {@code max} inclusive, or {@code fallback} if the key is absent. */
     public Duration duration(String key, Duration fallback, Duration min, Duration max) throws InvalidConfigException {
         Node value = fields.get(key);
         if (value == null) {
@@ -177,7 +173,7 @@ public final class YamlSection {
         return parsed.get();
     }
 
-    /** A duration, or empty for {@code none}, the word that means that there is no such time. */
+    /** Like {@link #duration}, but returns empty if the value is the keyword passed as {@code none}. */
     public Optional<Duration> durationOr(
             String none, String key, Optional<Duration> fallback, Duration min, Duration max)
             throws InvalidConfigException {
@@ -195,7 +191,7 @@ public final class YamlSection {
         return Optional.of(duration(key, min, min, max));
     }
 
-    /** A refusal that points at {@code key}, or at the section if it is not there. */
+    /** Returns an exception that names the line of {@code key}, or of this section if the key is absent. */
     public InvalidConfigException failure(String key, String message) {
         return failure(keys.getOrDefault(key, node), message);
     }

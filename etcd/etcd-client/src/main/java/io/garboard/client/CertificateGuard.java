@@ -7,19 +7,21 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Keeps a client from getting the rights of the proxy's certificate. etcd takes a request without a token for one of the user whom the
- * connection's certificate names, and that may be only a client whose own certificate names the same user.
+ * Keeps a client from gaining the permissions of the proxy's certificate. etcd attributes a request without a token to
+ * the user named in the connection's certificate. That is allowed only if the client's own certificate names the same
+ * user. Other such requests get an invalid token or, for an older etcd, the gateway header, which makes etcd ignore the
+ * certificate.
  *
  * <p>The guard is in each request, so it does not depend on knowing whether authentication is on. Thread-safe.
  */
 final class CertificateGuard {
 
-    /** Ignored while authentication is off, and invalid once it is on. */
+    /** A placeholder token, which etcd ignores while authentication is off and rejects once it is on. */
     static final String NOBODY = "garboard-proxy-client-without-identity";
 
     private static final Pattern VERSION_3 = Pattern.compile("3\\.(\\d)\\.(\\d{1,3}).*");
 
-    /** The oldest release that is known to ignore tokens while authentication is off. */
+    /** The oldest etcd 3.5 patch release that is known to ignore tokens while authentication is off. */
     private static final int FIRST_PATCH_OF_3_5 = 16;
 
     private volatile boolean rejectsAnyToken;
@@ -32,18 +34,18 @@ final class CertificateGuard {
         }
     }
 
-    /** The call as it may go over a connection whose certificate has this common name; empty if it has none. */
+    /** Guards a call if needed. {@code shownName} is the common name of the connection's certificate, or empty. */
     Opening apply(Opening opening, String shownName) {
         String client = opening.client();
         boolean hasToken = opening.token() != null && !opening.token().isEmpty();
         if (client == null || shownName.isEmpty() || shownName.equals(client) || hasToken) {
             return opening;
         }
-        // Only for an older etcd: it logs a warning for each such request, and released Garboards ignore the mark.
+        // Only an older etcd gets the gateway header: etcd logs a warning each time, and earlier Garboards ignore it.
         return rejectsAnyToken ? opening.guarded(null, true) : opening.guarded(NOBODY, false);
     }
 
-    /** A client that has sent no token must not hear that it is invalid. */
+    /** Reports the rejection of the placeholder token as "permission denied", since the client sent no token. */
     static Status translate(Opening sent, Status status) {
         return NOBODY.equals(sent.token())
                         && String.valueOf(status.getDescription()).endsWith(": invalid auth token")

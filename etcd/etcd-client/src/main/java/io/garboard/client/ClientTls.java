@@ -7,14 +7,14 @@ import java.io.IOException;
 @FunctionalInterface
 public interface ClientTls {
     /**
-     * Called for each connection, so that renewed certificates are used. The context must offer HTTP/2 by ALPN.
+     * Creates a context that offers HTTP/2 by ALPN. Called for each connection, so that renewed certificates are used.
      *
-     * @param host what the server's certificate must be valid for
+     * @param host the name that the server's certificate must be valid for
      * @throws IOException naming the file that cannot be used
      */
     SslContext newContext(String host) throws IOException;
 
-    /** The common name of the certificate in the last {@link #newContext}; empty if there is none. */
+    /** Returns the common name of the client certificate that {@link #newContext} last loaded; empty if none. */
     default String commonName() {
         return "";
     }

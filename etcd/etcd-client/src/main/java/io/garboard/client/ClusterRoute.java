@@ -4,28 +4,31 @@ import io.garboard.core.service.RequestContext;
 import io.garboard.etcd.rpc.AlarmMember;
 import java.util.List;
 
-/** Decides which cluster gets the requests. The defaults are those of one fixed cluster. Thread-safe. */
+/** Decides which upstream cluster receives requests. The default methods suit one fixed cluster. Thread-safe. */
 @FunctionalInterface
 public interface ClusterRoute {
 
     UpstreamEndpoints inUse();
 
-    /** Whether another cluster may take over, so that responses need confirmation. */
+    /** Whether another cluster may take over, so that calls must be checked with {@link #confirmInUse}. */
     default boolean mayChange() {
         return false;
     }
 
-    /** Runs {@code complete} once it is certain that {@code cluster} was in use at this call, or else {@code retry}. */
+    /** Runs {@code complete} once {@code cluster} is known to have been in use at this call, else {@code retry}. */
     default void confirmInUse(RequestContext context, UpstreamEndpoints cluster, Runnable complete, Runnable retry) {
         complete.run();
     }
 
-    /** For a write that an alarm rejected: runs {@code retry} if the alarm was a takeover's fence, or else {@code complete}. */
+    /**
+     * Handles a write that an alarm rejected. Runs {@code retry} if the alarm was raised to stop writes while another
+     * cluster takes over, and otherwise {@code complete}.
+     */
     default void confirmAlarm(RequestContext context, UpstreamEndpoints cluster, Runnable complete, Runnable retry) {
         complete.run();
     }
 
-    /** The alarms of the cluster in use, reported once a second from one thread. */
+    /** Receives the alarms of the cluster in use. Called once a second, from one thread at a time. */
     default void observeAlarms(List<AlarmMember> alarms) {}
 
     default void close() {

@@ -14,7 +14,7 @@ final class ConnectionErrors {
 
     private ConnectionErrors() {}
 
-    /** Once a request was {@code sent}, the handshakes have succeeded and advice on TLS would mislead. */
+    /** Describes a failure. Omits the TLS advice if the request was sent, since the handshakes then succeeded. */
     static String describe(Status failure, boolean sent) {
         String text = describe(failure);
         return sent && text.equals(CLOSED) ? "the connection was lost; check the server's log and retry" : text;

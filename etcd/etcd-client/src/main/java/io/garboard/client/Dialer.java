@@ -38,13 +38,13 @@ final class Dialer {
             } catch (UnknownHostException e) {
                 result.setFailure(new UnknownHostException("no such host: " + url.host()));
             } catch (RejectedExecutionException e) {
-                // The loop has ended, and with it whoever waited.
+                // The event loop has shut down, so no caller is waiting for the result.
             }
         });
         return result;
     }
 
-    /** Only on a NIO loop. */
+    /** Connects to a unix socket. Requires an NIO event loop. */
     private static Future<Channel> dialUnix(EventLoop loop, ListenUrl url, Promise<Channel> result) {
         ChannelFuture connecting = new Bootstrap()
                 .group(loop)

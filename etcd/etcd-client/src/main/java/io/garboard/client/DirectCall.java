@@ -18,7 +18,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One gRPC call to the upstream. Confined to its connection's event loop, but for {@link #execute}.
+ * One gRPC call on a {@link DirectConnection}. Confined to the connection's event loop, except for {@link #execute}.
  *
  * <p>Source: gRPC over HTTP/2, "Responses".
  */
@@ -40,7 +40,7 @@ final class DirectCall implements UpstreamCall {
     private byte[] message = NO_BYTES;
     private int messageBytes;
     private int leftBytes;
-    /** Arrived, and not yet given back to the sender's window. */
+    /** Bytes received but not yet returned to the HTTP/2 flow-control window. */
     private int owedBytes;
 
     private boolean widened;
@@ -53,7 +53,7 @@ final class DirectCall implements UpstreamCall {
         this.listener = listener;
     }
 
-    /** In its frame: 1 byte that says that it is not compressed, 4 bytes of length (big endian), the message. */
+    /** Encodes a gRPC frame: a zero byte (uncompressed), a 4-byte big-endian length, and the message. */
     static ByteBuf frame(MessageLite message) {
         int size = message.getSerializedSize();
         ByteBuf frame = ByteBufAllocator.DEFAULT.buffer(FRAME_HEADER_BYTES + size);
@@ -97,9 +97,9 @@ final class DirectCall implements UpstreamCall {
         }
     }
 
-    // ---- what the connection tells ----
+    // ---- called by the connection ----
 
-    /** Returns how many bytes the sender may send in place of what has come so far. */
+    /** Handles a DATA frame. Returns the bytes to give back to the flow-control window; 0 if the listener is full. */
     int data(ByteBuf data) {
         int bytes = data.readableBytes();
         while (data.isReadable() && !ended) {
@@ -113,7 +113,7 @@ final class DirectCall implements UpstreamCall {
         if (!ended && !listener.hasRoom()) {
             return 0;
         }
-        // All that is owed, and not this piece alone: the listener does not speak up again for what it had no room for.
+        // Also return the bytes withheld earlier, because the listener will not signal again that it has room.
         int given = owedBytes;
         owedBytes = 0;
         return given;
@@ -169,13 +169,13 @@ final class DirectCall implements UpstreamCall {
         return hasOneRequest;
     }
 
-    /** Gives it up, and has the listener hear why. */
+    /** Cancels the call and reports {@code status} to the listener. */
     void fail(Status status) {
         connection.cancel(stream);
         end(status, false);
     }
 
-    /** Headers, of which those that end the stream say how the call has ended. */
+    /** Handles headers or trailers. A gRPC status, an HTTP error or the end of the stream ends the call. */
     void headers(Http2Headers headers, boolean end) {
         CharSequence status = headers.get(STATUS);
         if (status != null) {
@@ -199,7 +199,7 @@ final class DirectCall implements UpstreamCall {
         }
     }
 
-    /** gRPC's rule: whatever is no proper escape stays as it is. */
+    /** Decodes a {@code grpc-message} header. As gRPC specifies, invalid escapes are left unchanged. */
     private static String percentDecode(String text) {
         if (text.indexOf('%') < 0) {
             return text;

@@ -37,15 +37,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A connection directly on Netty's HTTP/2 codec. It begins to connect when it is made. */
+/** A gRPC client connection built directly on Netty's HTTP/2 codec. The constructor starts connecting. */
 final class DirectConnection implements UpstreamConnection {
     private static final Map<String, AsciiString> PATHS = new ConcurrentHashMap<>();
 
-    /** On their way at a time, of all calls together. */
+    /** The HTTP/2 receive window that all calls on the connection share. */
     private static final int CONNECTION_WINDOW_BYTES = 16 << 20;
 
     private static final int WHOLE_REQUEST_BYTES = 2 << 20;
-    /** The upstream's own window says how much may be sent. */
+    /** Water marks high enough for whole requests, so that the upstream's flow-control window limits sending. */
     private static final WriteBufferWaterMark WHOLE_REQUESTS =
             new WriteBufferWaterMark(WHOLE_REQUEST_BYTES, 2 * WHOLE_REQUEST_BYTES);
 
@@ -54,7 +54,7 @@ final class DirectConnection implements UpstreamConnection {
     private static final int FRAME_BYTES_MAX = 1 << 20;
     private static final float WINDOW_UPDATE_RATIO = 0.5f;
 
-    /** A call on its way to a connection. */
+    /** A call that waits for the connection to be established. */
     private record Waiting(Opening opening, UpstreamCall.Listener listener, Consumer<UpstreamCall> opened) {}
 
     private static final AsciiString POST = AsciiString.cached("POST");
@@ -80,7 +80,7 @@ final class DirectConnection implements UpstreamConnection {
     private final List<Waiting> waiting = new ArrayList<>();
     private @Nullable ChannelHandlerContext context;
     private boolean flushing;
-    /** No further calls: the other side goes away, or is gone. */
+    /** Whether new calls are refused, because the connection is closed or the server has sent GOAWAY. */
     private boolean closed;
 
     private String closeReason = "the connection was closed";
@@ -90,11 +90,11 @@ final class DirectConnection implements UpstreamConnection {
         this.url = url;
         this.authority = AsciiString.of(url.authority());
         this.tls = url.scheme().isTls() ? config.tls().newContext(url.serverName()) : null;
-        // What one client leaves lying must not hold up the others.
+        // Refill the connection window automatically, so that one client's unread data does not block the others.
         http2.local().flowController(new DefaultHttp2LocalFlowController(http2, WINDOW_UPDATE_RATIO, true));
-        // In the order in which requests were made; the library's own choice turns them round.
+        // Send requests in the order in which they were made. Netty's default distributor reverses it.
         UniformStreamByteDistributor inOrder = new UniformStreamByteDistributor(http2);
-        // Otherwise a short request overtakes long ones, piece by piece.
+        // Send each request in one chunk, or a short request would overtake long ones.
         inOrder.minAllocationChunk(WHOLE_REQUEST_BYTES);
         http2.remote().flowController(new DefaultHttp2RemoteFlowController(http2, inOrder));
         Frames frames = new Frames();
@@ -108,9 +108,10 @@ final class DirectConnection implements UpstreamConnection {
                         .maxFrameSize(FRAME_BYTES_MAX)
                         .maxHeaderListSize(HEADERS_BYTES_MAX))
                 .encoderEnforceMaxConcurrentStreams(true)
-                // A guard for servers: an etcd resets each call that takes too long, and would lose its watches for it.
+                // Disable this limit, which is meant for servers: etcd resets each call that times out, and closing the
+                // connection for that would end its watches.
                 .decoderEnforceMaxRstFramesPerWindow(0, 0)
-                // So is this one: each frame that still arrives for a cancelled call is answered with a reset.
+                // Disable the limit on sent resets: each late frame of a cancelled call triggers one.
                 .encoderEnforceMaxRstFramesPerWindow(0, 0)
                 .gracefulShutdownTimeoutMillis(0)
                 .build();
@@ -151,7 +152,7 @@ final class DirectConnection implements UpstreamConnection {
         close(ConnectionErrors.describe(Status.UNAVAILABLE.withCause(cause)));
     }
 
-    /** After the server's SETTINGS: until then a call can still go to another member. */
+    /** Starts the waiting calls once the server's SETTINGS arrive. Until then they can still go to another member. */
     private void open(ChannelHandlerContext ready) {
         context = ready;
         try {
@@ -198,7 +199,7 @@ final class DirectConnection implements UpstreamConnection {
             Consumer<UpstreamCall> opened) {
         int stream = http2.local().incrementAndGetNextStreamId();
         if (stream < 0) {
-            // All numbers are used up: the next call gets a new connection.
+            // The stream IDs are exhausted, so the next call gets a new connection.
             close("the connection has run out of stream IDs");
             listener.ended(lost(), true);
             return;
@@ -213,14 +214,14 @@ final class DirectConnection implements UpstreamConnection {
                     }
                 });
         if (!calls.containsKey(stream)) {
-            // It has failed already, and the listener knows.
+            // Writing the headers has already failed, and the listener has been notified.
             return;
         }
         var unused = send(stream, DirectCall.frame(opening.request()), opening.last());
         opened.accept(call);
     }
 
-    /** At once if this is the event loop. Any thread. */
+    /** Runs the task on the connection's event loop, inline if already on it. Thread-safe. */
     void execute(Runnable task) {
         Transport.execute(loop, task);
     }
@@ -258,7 +259,7 @@ final class DirectConnection implements UpstreamConnection {
         return written;
     }
 
-    /** What is sent in one turn of the event loop leaves in one write. */
+    /** Schedules one flush for everything that is written in this iteration of the event loop. */
     private void flushSoon() {
         if (!flushing) {
             flushing = true;
@@ -284,12 +285,12 @@ final class DirectConnection implements UpstreamConnection {
         }
     }
 
-    /** The call has ended by itself. */
+    /** Removes a call that the server has ended. */
     void forget(int stream) {
         if (calls.remove(stream) != null) {
             Http2Stream open = http2.stream(stream);
             if (open != null && open.state().localSideOpen()) {
-                // Answered before all was sent: the rest is not wanted.
+                // The server ended the call while this side was still sending, so close the stream.
                 reset(stream, Http2Error.NO_ERROR);
             }
             closeIfDone();
@@ -309,7 +310,7 @@ final class DirectConnection implements UpstreamConnection {
         }
     }
 
-    /** Lets the other side send so many bytes more. */
+    /** Returns consumed bytes to the stream's flow-control window, so that the server may send more. */
     void giveBack(int stream, int bytes) {
         Http2Stream open = http2.stream(stream);
         if (open != null) {
@@ -380,7 +381,7 @@ final class DirectConnection implements UpstreamConnection {
         lost.forEach(call -> call.end(lost(), false));
     }
 
-    /** What is wrong with the connection, and its end. */
+    /** Handles the channel's exceptions and its closure. */
     private final class Ends extends ChannelInboundHandlerAdapter {
 
         @Override
@@ -446,7 +447,7 @@ final class DirectConnection implements UpstreamConnection {
                     errorCode == Http2Error.REFUSED_STREAM.code());
         }
 
-        /** Streams that the other side has not looked at are closed without a word after this. */
+        /** Ends the calls that the server never processed as safe to retry, before Netty closes their streams. */
         @Override
         public void onGoAwayReceived(int lastStreamId, long errorCode, ByteBuf debugData) {
             closed = true;

@@ -17,16 +17,16 @@ import java.io.UncheckedIOException;
 import java.util.Objects;
 
 /**
- * A method of etcd's, with the form in which its responses are wanted here.
+ * An etcd gRPC method, with the parser for its responses.
  *
- * @param descriptor leaves responses encoded
- * @param kind what its answers tell
- * @param responseBytesMax a larger response fails the call with RESOURCE_EXHAUSTED, except on a Unix socket
+ * @param descriptor the gRPC descriptor, which leaves responses as bytes
+ * @param responseBytesMax a larger response fails the call with RESOURCE_EXHAUSTED, but only on a
+ *     {@link DirectConnection}
  */
-@SuppressWarnings("UnusedTypeParameter") // the request's, so that none goes to another method
+@SuppressWarnings("UnusedTypeParameter") // the type parameter I ties each request type to its method
 record EtcdMethod<I extends MessageLite, O extends MessageLite>(
         MethodDescriptor<MessageLite, byte[]> descriptor, Parser<O> responses, Kind kind, int responseBytesMax) {
-    @SuppressWarnings("unchecked") // it encodes any message; the type matters only for parsing
+    @SuppressWarnings("unchecked") // the marshaller encodes any message; its type matters only for parsing
     private static final MethodDescriptor.Marshaller<MessageLite> REQUESTS = (MethodDescriptor.Marshaller<MessageLite>)
             (MethodDescriptor.Marshaller<?>) ProtoUtils.marshaller(Empty.getDefaultInstance());
 
@@ -55,7 +55,7 @@ record EtcdMethod<I extends MessageLite, O extends MessageLite>(
         this(descriptor(method.getFullMethodName(), method.getType()), responses, kind, Integer.MAX_VALUE);
     }
 
-    /** @param name {@code service/method} */
+    /** @param name the full method name, as {@code service/method} */
     static MethodDescriptor<MessageLite, byte[]> descriptor(String name, MethodDescriptor.MethodType type) {
         return MethodDescriptor.newBuilder(REQUESTS, BYTES)
                 .setFullMethodName(name)
@@ -64,11 +64,11 @@ record EtcdMethod<I extends MessageLite, O extends MessageLite>(
     }
 
     enum Kind {
-        /** It may change something: then it is not asked for once its caller is gone. */
+        /** The method may change state, so a request is not sent once its caller has stopped waiting. */
         CHANGES,
-        /** How things are in the cluster at the moment. */
+        /** The method reads the cluster's current state, so the response must come from the cluster in use. */
         READS,
-        /** What one member knows, and be it old. */
+        /** The method reads one member's local state, which may be stale. */
         LOCAL
     }
 
@@ -80,7 +80,7 @@ record EtcdMethod<I extends MessageLite, O extends MessageLite>(
                 method, kind, (Parser<O>) Objects.requireNonNull(prototype).getParserForType());
     }
 
-    /** @param responses of the response type, or of a view of it ({@code io.garboard.etcd.wire}) */
+    /** @param responses parses the response type, or its equivalent in {@code io.garboard.etcd.wire} */
     static <I extends MessageLite, O extends MessageLite> EtcdMethod<I, O> reads(
             MethodDescriptor<I, ?> descriptor, Parser<O> responses) {
         return new EtcdMethod<>(descriptor, Kind.READS, responses);
@@ -104,7 +104,7 @@ record EtcdMethod<I extends MessageLite, O extends MessageLite>(
         return kind == Kind.CHANGES;
     }
 
-    /** Values are not copied out of {@code message}, which must not change any more. */
+    /** Parses a response without copying its byte fields, so {@code message} must not be modified afterwards. */
     O parse(byte[] message) throws InvalidProtocolBufferException {
         CodedInputStream in = UnsafeByteOperations.unsafeWrap(message).newCodedInput();
         in.enableAliasing(true);

@@ -15,23 +15,23 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Turns the parts of a long response into responses that each stand for themselves, for watchers who have not asked for
- * parts: events of one revision stay together. Confined to whoever polls the stream, but for {@link #created}.
+ * Converts watch response fragments into self-contained responses, for watchers that did not ask for fragments. Events
+ * of one revision stay together. Confined to the thread that polls the stream, except for {@link #created}.
  *
- * <p>The wire says which watcher a response is for, and the client may choose that id; an etcd numbers the others in the
- * order in which they are created. So the first response to each request tells its id.
+ * <p>A create request need not contain the watch id, because etcd can assign it. etcd confirms the requests in order,
+ * so each {@code created} response gives the id for the oldest unconfirmed request.
  */
 final class Fragments {
 
     private static final long EVENT_OVERHEAD_BYTES = 48;
 
-    /** Whether each watcher asked for parts, in the order of the requests that are not answered yet. */
+    /** The {@code fragment} flag of each create request that has no response yet, oldest first. */
     private final List<Boolean> asked = new ArrayList<>();
 
-    /** Ids of watchers that get parts as they come. */
+    /** The ids of the watchers that asked for fragments, and so receive them unchanged. */
     private final Set<Long> passed = new HashSet<>();
 
-    /** Events of the last revision in the part before, which the next part may go on with. */
+    /** By watch id, the events of the previous fragment's last revision, which the next fragment may continue. */
     private final Map<Long, List<ByteString>> held = new HashMap<>();
 
     private final BooleanSupplier passesParts;
@@ -60,7 +60,7 @@ final class Fragments {
         return !asked.isEmpty() && asked.remove(0);
     }
 
-    /** What the client is to get now; null if all of it has to wait for the next part. */
+    /** Returns the response to send to the client, or null if all its events must wait for the next fragment. */
     @Nullable
     WatchResponse next(WatchResponse response) throws InvalidProtocolBufferException {
         long id = response.getWatchId();

@@ -16,17 +16,17 @@ import java.util.Objects;
 import java.util.Queue;
 
 /**
- * Asks for many single keys at once. While some reads are under way, those that come gather, and go together as one
- * transaction: to an etcd that costs a fraction of as many requests. Where nothing is under way, nothing waits.
+ * Batches single-key reads. Reads that arrive while others are in flight are queued and sent as one transaction, which
+ * costs etcd far less than separate requests. A read is not delayed if none is in flight.
  *
- * <p>Each event loop gathers for itself; other threads do not gather.
+ * <p>Each event loop batches its own reads. Reads from other threads are not batched.
  */
 final class GatheredReads {
 
-    /** An etcd takes 128 operations in a transaction, unless it is told otherwise. */
+    /** The most reads in one transaction. etcd allows 128 by default; this is halved if the upstream refuses it. */
     private volatile int groupMax = 100;
 
-    /** The next group is put together while the one before is being read. */
+    /** The most batches in flight per event loop. With two, one is assembled while the upstream reads the other. */
     private static final int GROUPS_UNDER_WAY = 2;
 
     private final UpstreamKv kv;
@@ -41,7 +41,7 @@ final class GatheredReads {
         this.kv = kv;
     }
 
-    /** Whether a read may go with others: it cannot fail for what it asks for, and its answer is short. */
+    /** Whether a read may be batched: a linearizable get of one current key, which is short and cannot be invalid. */
     static boolean mayGather(RangeRequest request) {
         return request.getRangeEnd().isEmpty()
                 && !request.getKey().isEmpty()
@@ -49,7 +49,7 @@ final class GatheredReads {
                 && !request.getSerializable();
     }
 
-    /** To be called on an event loop, on which the callback is called, too. */
+    /** Queues a read. Call on an event loop; the callback runs on the same loop. */
     void read(RequestContext context, RangeRequest request, ResponseCallback<RangeResponse> callback) {
         groups.get().add(new Read(context, request, callback));
     }
@@ -64,7 +64,7 @@ final class GatheredReads {
         }
     }
 
-    /** The reads of one event loop, and confined to it. */
+    /** Queues and batches the reads of one event loop. Confined to that loop. */
     private final class Group {
 
         private final Queue<Read> waiting = new ArrayDeque<>();
@@ -111,7 +111,7 @@ final class GatheredReads {
             return RequestOp.newBuilder().setRequestRange(read.request).build();
         }
 
-        /** Lets the next ones go once an answer is here, and passes it on. */
+        /** The callback of an unbatched read: sends the next queued reads, then forwards the outcome. */
         private final class Ended<T> implements ResponseCallback<T> {
 
             private final ResponseCallback<T> callback;
@@ -172,14 +172,14 @@ final class GatheredReads {
                 switch (error.code()) {
                     case PERMISSION_DENIED, INVALID_ARGUMENT, RESOURCE_EXHAUSTED -> alone();
                     default -> {
-                        // It is the same for each of them.
+                        // Any other error applies equally to every read in the batch.
                         ended();
                         reads.forEach(read -> read.callback.fail(error, text));
                     }
                 }
             }
 
-            /** One of them may be denied, or their values are large. Each gets the response that it would have had alone. */
+            /** Retries each read separately, since only one may be denied, or the batch may be too large. */
             private void alone() {
                 ended();
                 for (Read read : reads) {

@@ -54,7 +54,7 @@ final class GrpcCall extends ClientCall.Listener<byte[]> implements UpstreamCall
             headers.put(Metadata.Key.of(UpstreamConnection.GATEWAY_HEADER, Metadata.ASCII_STRING_MARSHALLER), "*/*");
         }
         if (opening.timeoutNanos() < Long.MAX_VALUE) {
-            // Only tells the server. Callers have timers of their own, which end a call with etcd's error.
+            // This only informs the server. Callers have their own timers, which end a call with etcd's timeout error.
             headers.put(TIMEOUT, opening.timeoutHeader());
         }
         call.start(this, headers);
@@ -94,7 +94,7 @@ final class GrpcCall extends ClientCall.Listener<byte[]> implements UpstreamCall
         }
     }
 
-    /** Gives it up, and has the listener hear why. */
+    /** Cancels the call and reports {@code status} to the listener. */
     void fail(Status status) {
         if (!ended) {
             cancel();
@@ -144,7 +144,7 @@ final class GrpcCall extends ClientCall.Listener<byte[]> implements UpstreamCall
         }
     }
 
-    /** grpc-java makes a further attempt only if the server has not processed the previous one. */
+    /** Tracks whether the latest attempt was sent. grpc-java retries only attempts that the server did not process. */
     private final class Attempts extends ClientStreamTracer.Factory {
         @Override
         public ClientStreamTracer newClientStreamTracer(ClientStreamTracer.StreamInfo info, Metadata headers) {

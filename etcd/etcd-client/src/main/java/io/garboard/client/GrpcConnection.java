@@ -25,7 +25,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A connection that is a grpc-java channel. */
+/** An upstream connection implemented by a grpc-java channel. */
 final class GrpcConnection implements UpstreamConnection {
 
     private final EventLoop loop;
@@ -35,7 +35,7 @@ final class GrpcConnection implements UpstreamConnection {
     private boolean ready;
     private @Nullable String closeReason;
 
-    @SuppressWarnings("deprecation") // the alternative is a registry for the whole process
+    @SuppressWarnings("deprecation") // nameResolverFactory's only alternative is a process-wide registry
     GrpcConnection(EventLoop loop, ListenUrl url, UpstreamConfig config) throws IOException {
         this.loop = loop;
         boolean epoll = Transport.isEpoll(loop);
@@ -63,7 +63,7 @@ final class GrpcConnection implements UpstreamConnection {
                     .keepAliveTimeout(config.keepalive().timeout().toNanos(), TimeUnit.NANOSECONDS);
         }
         long dialMillis = config.dialTimeout().toMillis();
-        // Half, so that an unreachable address leaves time for the host's next one.
+        // Use half the dial timeout, so that an unreachable address leaves time for the host's next one.
         int connectMillis = (int) Math.min(Integer.MAX_VALUE, Math.max(CONNECT_MILLIS, dialMillis / 2));
         channel = builder.eventLoopGroup(loop)
                 .executor(this::execute)
@@ -95,7 +95,7 @@ final class GrpcConnection implements UpstreamConnection {
                 if (ready) {
                     channel.shutdown();
                 } else {
-                    // A unix socket fails within the start of the first call, which must still hear the cause.
+                    // Deferred: a unix socket fails while the first call is starting, and that call must get the cause.
                     loop.execute(channel::shutdown);
                 }
                 var unused =
@@ -124,7 +124,7 @@ final class GrpcConnection implements UpstreamConnection {
         call.start();
     }
 
-    /** At once if this is the event loop. Any thread. */
+    /** Runs the task on the connection's event loop, inline if already on it. Thread-safe. */
     void execute(Runnable task) {
         Transport.execute(loop, task);
     }
@@ -142,7 +142,7 @@ final class GrpcConnection implements UpstreamConnection {
         }
     }
 
-    /** Any transport failure is UNAVAILABLE, which etcd's clients retry. */
+    /** Maps any transport failure to UNAVAILABLE, which etcd's clients retry. */
     Status lost(Status failure, boolean sent) {
         return Status.UNAVAILABLE.withDescription(
                 closeReason != null ? closeReason : ConnectionErrors.describe(failure, sent));

@@ -22,7 +22,7 @@ import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import javax.net.ssl.SSLEngine;
 
-/** One HTTP/1.1 request on a connection of its own, which ends with the response or the event loop. */
+/** One HTTP/1.1 GET on a dedicated connection, which closes after the response or when the event loop shuts down. */
 final class Http1Get extends SimpleChannelInboundHandler<FullHttpResponse> {
     private static final int BODY_BYTES_MAX = 4 << 20;
 
@@ -32,7 +32,7 @@ final class Http1Get extends SimpleChannelInboundHandler<FullHttpResponse> {
 
     static CompletableFuture<byte[]> send(EventLoop loop, ListenUrl url, ClientTls tls, String path)
             throws IOException {
-        // The JDK's own engine, since Netty's would negotiate HTTP/2.
+        // Create the SSLEngine from the JDK's context, since Netty's would negotiate HTTP/2.
         SSLEngine engine = url.scheme().isTls()
                 ? ((JdkSslContext) tls.newContext(url.serverName())).context().createSSLEngine(url.host(), url.port())
                 : null;

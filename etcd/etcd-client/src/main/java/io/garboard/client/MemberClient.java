@@ -24,7 +24,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A blocking client with an event loop of its own, for commands. Confined to one thread. */
+/** A blocking client with its own event loop, for the command-line tools. Confined to one thread. */
 public final class MemberClient implements AutoCloseable {
     private final EventLoopGroup loop = new MultiThreadIoEventLoopGroup(
             1, new DefaultThreadFactory("garboard-client", true), NioIoHandler.newFactory());
@@ -35,9 +35,9 @@ public final class MemberClient implements AutoCloseable {
     private @Nullable String token;
 
     /**
-     * Connects to nothing yet.
+     * Creates a client without connecting.
      *
-     * @param timeout for each call; zero for none
+     * @param timeout the timeout of each call; zero for none
      * @throws IOException if a TLS file cannot be used
      */
     public MemberClient(UpstreamConfig config, Duration timeout) throws IOException {
@@ -51,7 +51,7 @@ public final class MemberClient implements AutoCloseable {
         }
     }
 
-    /** Takes what the member answers, message by message. */
+    /** Receives each encoded response message of a call. */
     @FunctionalInterface
     public interface Messages {
         void message(byte[] encoded) throws IOException;
@@ -75,7 +75,7 @@ public final class MemberClient implements AutoCloseable {
             return text.endsWith("user name is empty") ? text + "; authentication is enabled, so give --user" : text;
         }
 
-        /** False if the server has the service and lacks only the method, as an older version does. */
+        /** Whether the server lacks the whole service, rather than only the method as an older version does. */
         public boolean isUnknownService() {
             return status.getCode() == Status.Code.UNIMPLEMENTED
                     && String.valueOf(status.getDescription()).startsWith("unknown service");
@@ -87,9 +87,9 @@ public final class MemberClient implements AutoCloseable {
     }
 
     /**
-     * All of etcd's services, once a member has answered. They are closed with this client.
+     * Returns the cluster's etcd services, after waiting for a member to respond. They are closed with this client.
      *
-     * @throws IOException if none answers in time
+     * @throws IOException if no member responds in time
      */
     public UpstreamMember services(long timeoutMillis) throws IOException, InterruptedException {
         if (services == null) {
@@ -100,7 +100,7 @@ public final class MemberClient implements AutoCloseable {
         return services;
     }
 
-    /** The same within the dial timeout of each endpoint. */
+    /** Returns the cluster's etcd services, waiting up to one dial timeout per endpoint for a member to respond. */
     public UpstreamMember services() throws IOException, InterruptedException {
         return services(config.dialTimeout().toMillis() * config.endpoints().size());
     }
@@ -110,7 +110,7 @@ public final class MemberClient implements AutoCloseable {
         call(method, Empty.getDefaultInstance(), messages);
     }
 
-    /** Logs in first, and again when the token has expired. */
+    /** Makes a call and waits for its end. Logs in first if a user is configured and there is no valid token. */
     public void call(String method, MessageLite request, Messages messages) throws IOException {
         if (token != null) {
             try {
@@ -126,7 +126,7 @@ public final class MemberClient implements AutoCloseable {
         exchange(method, request, messages);
     }
 
-    /** Calls without logging in, which needs a quorum. */
+    /** Makes a call without logging in, because a login would need a quorum. */
     public void callAnonymously(String method, Messages messages) throws IOException {
         token = null;
         exchange(method, Empty.getDefaultInstance(), messages);
@@ -138,7 +138,7 @@ public final class MemberClient implements AutoCloseable {
                 .orTimeout(timeoutNanos, TimeUnit.NANOSECONDS);
     }
 
-    /** Calls a method that answers with one text. */
+    /** Calls a method whose response is a {@code StringValue}, and returns the string. */
     public String text(String method) throws IOException {
         StringValue.Builder answer = StringValue.newBuilder();
         call(method, answer::mergeFrom);

@@ -9,23 +9,23 @@ import java.nio.ByteBuffer;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Moves the rows of a RangeResponse into a buffer as they arrive, and holds at most one of them. Confined to one thread. */
+/** Streams the rows of an encoded RangeResponse into a buffer, holding at most one row. Confined to one thread. */
 final class RangeRows {
     private static final int ROW_TAG = RangeResponse.KVS_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
 
     private final AnswerBuffer buffer;
     private final ByteArrayOutputStream otherFields = new ByteArrayOutputStream();
 
-    /** Of the current field; 0 between fields. */
+    /** The protobuf tag of the current field; 0 between fields. */
     private int tag;
 
     private long varint;
     private int varintBits;
 
-    /** Of the current field's content. */
+    /** The bytes of the current field's content that are still to be read. */
     private int leftBytes;
 
-    /** A row that arrives in several pieces. */
+    /** Assembles a row that spans several chunks. */
     private ByteBuffer partial = ByteBuffer.allocate(0);
 
     private @Nullable EtcdError failure;
@@ -34,7 +34,7 @@ final class RangeRows {
         this.buffer = buffer;
     }
 
-    /** Takes the next piece of the message. It never throws, since that would close a connection which others share. */
+    /** Parses the next chunk of the message. Never throws, since that would close a shared connection. */
     void add(ByteBuffer piece) {
         try {
             while (piece.hasRemaining() && failure == null) {
@@ -50,7 +50,7 @@ final class RangeRows {
         } catch (RuntimeException e) {
             failure = EtcdError.UPSTREAM_FAILED;
         } catch (OutOfMemoryError e) {
-            // The buffer's direct memory.
+            // The response buffer ran out of direct memory.
             failure = EtcdError.TOO_MANY_REQUESTS;
         }
     }
@@ -105,13 +105,13 @@ final class RangeRows {
         expect((long) leftBytes - bytes);
     }
 
-    /** Null if all rows are in the buffer. Ask at the end of the message. */
+    /** Returns the error, or null if all rows are in the buffer. Call after the message's last chunk. */
     @Nullable
     EtcdError failure() {
         return failure == null && tag != 0 ? EtcdError.UPSTREAM_FAILED : failure;
     }
 
-    /** The message without its rows. */
+    /** Returns the encoded response without its rows. */
     byte[] otherFields() {
         return otherFields.toByteArray();
     }

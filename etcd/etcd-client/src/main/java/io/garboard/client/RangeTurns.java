@@ -4,7 +4,10 @@ import io.garboard.core.service.Caller;
 import io.garboard.core.task.FairQueue;
 import java.util.concurrent.Executor;
 
-/** Bounds the lists that the upstream sends at a time, as the read threads do in a member. Callers take turns. Any thread. */
+/**
+ * An asynchronous semaphore that limits concurrent range requests to the upstream, as the read pool does in a member.
+ * Waiting callers are served round-robin. Thread-safe.
+ */
 final class RangeTurns {
     private final FairQueue<Caller, Runnable> waiting = new FairQueue<>(1_024, 16_384);
     private int free;
@@ -13,7 +16,10 @@ final class RangeTurns {
         this.free = count;
     }
 
-    /** Runs the task, now or on its executor. It must end with {@link #release}. Returns false if too many wait. */
+    /**
+     * Runs the task now if a permit is free, or later on its executor. The task must lead to a call of
+     * {@link #release}. Returns false if the queue is full.
+     */
     boolean acquire(Caller caller, Executor executor, Runnable task) {
         synchronized (this) {
             if (free == 0) {

@@ -14,18 +14,18 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.function.LongConsumer;
 
-/** Saves a member's state into a file, which has its name once it is whole and on disk. */
+/** Saves a member's snapshot to a file, which gets its final name only once it is complete and fsynced. */
 public final class SnapshotSave {
 
-    /** A member's WAL may share the disk, and its fsyncs would queue behind gigabytes of writeback. */
+    /** The bytes between fsyncs. A WAL on the same disk would otherwise wait behind gigabytes of writeback. */
     private static final long FSYNC_BYTES = 4 << 20;
 
     private SnapshotSave() {}
 
     /**
-     * Saves; a file of that name is replaced in the end.
+     * Saves a snapshot. An existing file is replaced only on success.
      *
-     * @param leftBytes hears how much is still to come
+     * @param leftBytes called after each chunk with the number of bytes remaining
      * @throws IOException if the member refuses, or the file cannot be written
      */
     public static void run(MemberClient member, Path file, LongConsumer leftBytes) throws IOException {
@@ -61,22 +61,22 @@ public final class SnapshotSave {
         }
     }
 
-    /** A bucket mounted through FUSE uploads the whole file at each fsync. */
+    /** Returns the bytes between fsyncs: unlimited on FUSE, where a bucket uploads the whole file at each fsync. */
     private static long fsyncStep(Path file) {
         try {
             return Files.getFileStore(file).type().startsWith("fuse") ? Long.MAX_VALUE : FSYNC_BYTES;
         } catch (IOException e) {
-            // In a chroot the mount may not be listed.
+            // In a chroot the file's mount may not be listed, so assume an ordinary disk.
             return FSYNC_BYTES;
         }
     }
 
-    /** Without it, a power loss can undo the rename. */
+    /** Fsyncs the file's directory, so that a power loss cannot undo the rename. */
     private static void syncDirectoryOf(Path file) {
         try (FileChannel directory = FileChannel.open(file.toAbsolutePath().resolveSibling("."))) {
             directory.force(true);
         } catch (IOException e) {
-            // Write-only directories and some network file systems do not allow it. The snapshot is complete.
+            // Write-only directories and some network file systems refuse the fsync. The snapshot is still complete.
         }
     }
 }

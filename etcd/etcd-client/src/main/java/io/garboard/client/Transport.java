@@ -6,11 +6,11 @@ import io.netty.channel.IoEventLoop;
 import io.netty.channel.epoll.EpollIoHandler;
 import java.io.IOException;
 
-/** How calls get onto the wire. Both behave alike; ADR 0029 says why there are two. */
+/** The gRPC client implementation to use. Both behave alike; ADR 0029 says why there are two. */
 public enum Transport {
     GRPC_JAVA,
 
-    /** For the proxy's hot path. Unix sockets use grpc-java all the same. */
+    /** gRPC directly on Netty's HTTP/2 codec, for the proxy's hot path. Unix sockets still use grpc-java. */
     DIRECT;
 
     UpstreamConnection connect(EventLoop loop, ListenUrl url, UpstreamConfig config) throws IOException {
@@ -19,7 +19,7 @@ public enum Transport {
                 : new GrpcConnection(loop, url, config);
     }
 
-    /** At once if the caller is on the loop. Any thread. */
+    /** Runs the task on the event loop, inline if already on it. Thread-safe. */
     static void execute(EventLoop loop, Runnable task) {
         if (loop.inEventLoop()) {
             task.run();

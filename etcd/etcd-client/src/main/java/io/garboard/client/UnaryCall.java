@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** The answer of a call that has one response, on its way to who waits for it. */
+/** Receives the single response of a call, parses it and completes a {@link ResponseCallback}. */
 final class UnaryCall<O extends MessageLite> implements UpstreamCall.Listener {
 
     private final EtcdMethod<?, O> method;
@@ -27,14 +27,14 @@ final class UnaryCall<O extends MessageLite> implements UpstreamCall.Listener {
         this(method, null, callback);
     }
 
-    /** @param buffer takes the rows of a range; null to leave them in the response */
+    /** @param buffer receives the rows of a range; null to leave them in the response */
     UnaryCall(EtcdMethod<?, O> method, @Nullable AnswerBuffer buffer, ResponseCallback<O> callback) {
         this.rows = buffer == null ? null : new RangeRows(buffer);
         this.method = method;
         this.callback = callback;
     }
 
-    /** How a call begins that is made in somebody's name. */
+    /** Builds the parameters of a call, with the identity and timeout of the context's caller. */
     static Opening opening(EtcdMethod<?, ?> method, RequestContext context, MessageLite request, boolean last) {
         return new Opening(
                 method.descriptor(),

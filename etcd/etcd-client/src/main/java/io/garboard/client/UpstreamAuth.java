@@ -42,8 +42,7 @@ import io.garboard.etcd.rpc.AuthenticateRequest;
 import io.garboard.etcd.rpc.AuthenticateResponse;
 import org.jspecify.annotations.Nullable;
 
-/** The upstream's Auth service. Who may do what is decided there: a caller's token goes with each request, and what the
- * proxy asks for itself has none. */
+/** Forwards the Auth service to the upstream, which checks all permissions by the token in each request. */
 final class UpstreamAuth implements AuthService {
 
     private final UpstreamCalls calls;
@@ -57,13 +56,13 @@ final class UpstreamAuth implements AuthService {
         next.run();
     }
 
-    /** The upstream sees the proxy's certificate, and not the client's. */
+    /** Returns false, because the upstream sees the proxy's certificate and not the client's. */
     @Override
     public boolean takesCertificates() {
         return false;
     }
 
-    /** What the proxy offers beside etcd's methods it asks of the upstream without a token, which refuses it if need be. */
+    /** Never refuses: the proxy serves its non-etcd methods by calling the upstream, which checks permissions. */
     @Override
     public @Nullable EtcdError refusesAdministration(RequestContext context) {
         return null;

@@ -4,19 +4,22 @@ import com.google.protobuf.MessageLite;
 import io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
-/** One gRPC call. Confined to its connection's event loop, but for {@link #execute}. */
+/** One gRPC call. Confined to its connection's event loop, except for {@link #execute}. */
 interface UpstreamCall {
-    /** Takes what comes of a call: on the event loop, and nothing after {@link #ended}. */
+    /** Receives a call's responses and its end. Called on the event loop, and never after {@link #ended}. */
     interface Listener {
-        /** A message, whose bytes are the listener's own from now on. */
+        /** Receives one response message. The listener takes ownership of the array. */
         void message(byte[] message);
 
-        /** Takes a message as it arrives, if the transport can; {@link #message} then gets no bytes. Null for whole messages. */
+        /**
+         * Returns a streaming parser for the response, or null to receive whole messages. If the transport uses the
+         * parser, {@link #message} gets an empty array.
+         */
         default @Nullable RangeRows rows() {
             return null;
         }
 
-        /** A larger message fails the call before it is read, if the transport can do that. */
+        /** Returns the response size limit. If the transport supports it, a larger message fails the call unread. */
         default int messageBytesMax() {
             return Integer.MAX_VALUE;
         }
@@ -29,28 +32,28 @@ interface UpstreamCall {
         /** Announces a message. At most one window of it arrives while there is no room. */
         default void begins(int messageBytes) {}
 
-        /** Whether another message may come. Asked after each. */
+        /** Whether the listener can accept more messages. If not, the transport applies backpressure. */
         default boolean hasRoom() {
             return true;
         }
 
         /**
-         * The end, once.
+         * Called once when the call ends.
          *
          * @param unseen whether the upstream has certainly not seen the request
          */
         void ended(Status status, boolean unseen);
     }
 
-    /** On the event loop, at once if this is it. Any thread. */
+    /** Runs the task on the call's event loop, inline if already on it. Thread-safe. */
     void execute(Runnable task);
 
     /** Runs {@code written} once the request is no longer buffered, unless the call ends first. */
     void send(MessageLite request, Runnable written);
 
-    /** Nobody waits for it any more: the listener hears nothing of it either. Idempotent. */
+    /** Cancels the call without notifying the listener. Idempotent. */
     void cancel();
 
-    /** The listener has room again. */
+    /** Resumes reading responses after {@link Listener#hasRoom} returned false. */
     void roomAgain();
 }

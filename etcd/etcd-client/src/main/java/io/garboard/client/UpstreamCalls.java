@@ -10,7 +10,7 @@ import io.grpc.MethodDescriptor;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/** Calls of one request and one response, made of the cluster that is in use. Any thread. */
+/** Makes unary calls to the upstream cluster that is currently in use. Thread-safe. */
 final class UpstreamCalls {
 
     private final ClusterRoute route;
@@ -19,23 +19,23 @@ final class UpstreamCalls {
         this.route = route;
     }
 
-    /** Whether the caller is on a thread that serves connections: answers come on the same one. */
+    /** Whether the current thread is one of the event loops. If so, responses arrive on the same thread. */
     boolean isOnEventLoop() {
         return route.inUse().isOnEventLoop();
     }
 
-    /** The caller's event loop. It never runs a task inline. */
+    /** Returns the current thread's event loop, or any loop if it has none. The executor never runs a task inline. */
     Executor ownLoop() {
         return route.inUse().ownLoop();
     }
 
-    /** Asks in the name of the one who asks here. */
+    /** Calls the upstream on behalf of the context's caller. */
     <I extends MessageLite, O extends MessageLite> void call(
             EtcdMethod<I, O> method, RequestContext context, I request, ResponseCallback<O> callback) {
         call(method, context, request, null, callback);
     }
 
-    /** The same for a range whose rows go into {@code buffer}. */
+    /** Calls the upstream on behalf of the context's caller. A non-null {@code buffer} receives a range's rows. */
     <I extends MessageLite, O extends MessageLite> void call(
             EtcdMethod<I, O> method,
             RequestContext context,
@@ -49,7 +49,7 @@ final class UpstreamCalls {
         }
     }
 
-    /** The same for a method whose response needs no view. */
+    /** Calls the upstream on behalf of the context's caller, parsing the response as the method's generated type. */
     <I extends MessageLite, O extends MessageLite> void call(
             MethodDescriptor<I, O> method,
             EtcdMethod.Kind kind,
@@ -77,8 +77,8 @@ final class UpstreamCalls {
     }
 
     /**
-     * A call that may have to be made again, of another cluster: what was read may be old by the time it is here, and a
-     * cluster whose place is being taken refuses all changes.
+     * A call that is retried if another cluster takes over from the upstream: a read from the old cluster may be stale,
+     * and the old cluster refuses all writes during the takeover.
      */
     private final class Attempt<I extends MessageLite, O extends MessageLite> implements ResponseCallback<O> {
 
@@ -105,7 +105,7 @@ final class UpstreamCalls {
         void begin() {
             asked = route.inUse();
             if (method.changes() && !context.isInternal()) {
-                // A replaced cluster accepts writes again once its alarms are disarmed.
+                // Check before sending, because a replaced cluster accepts writes again once its alarms are disarmed.
                 route.confirmInUse(context, asked, this::send, this::retry);
             } else {
                 send();
@@ -132,7 +132,7 @@ final class UpstreamCalls {
             if (method.kind() == EtcdMethod.Kind.READS) {
                 route.confirmInUse(context, asked, () -> callback.succeed(response), this::retry);
             } else {
-                // A change that was made is in both.
+                // No check is needed: a successful write is in both clusters, and a local read may be stale.
                 callback.succeed(response);
             }
         }

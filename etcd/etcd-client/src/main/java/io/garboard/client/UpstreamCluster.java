@@ -16,7 +16,7 @@ import io.garboard.etcd.rpc.MemberRemoveResponse;
 import io.garboard.etcd.rpc.MemberUpdateRequest;
 import io.garboard.etcd.rpc.MemberUpdateResponse;
 
-/** The upstream's Cluster service: the members are its own, with their own addresses. */
+/** Forwards the Cluster service to the upstream, so clients see the upstream's members and their addresses. */
 final class UpstreamCluster implements ClusterService {
 
     private final UpstreamCalls calls;

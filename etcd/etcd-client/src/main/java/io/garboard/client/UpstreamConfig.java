@@ -7,12 +7,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the upstream is, and how it is spoken to.
+ * The settings for connecting to an upstream cluster.
  *
- * @param endpoints client URLs of its members; the first that works is asked
- * @param tls what is shown to it, and who may sign its certificates; those of the system if nobody is named
- * @param user in whose name it is asked what no client asks for, where authentication is on; null for nobody
- * @param dialTimeout for name resolution, connecting and the handshakes at one endpoint
+ * @param endpoints the client URLs of its members; the first that works is used
+ * @param tls supplies the client certificate and the trusted CAs, which default to the system's
+ * @param user the etcd user for this process's own requests, if authentication is on; null for none
+ * @param dialTimeout the limit for name resolution, connecting and the handshakes at one endpoint
  * @param keepalive applies to {@link MemberClient} only
  */
 public record UpstreamConfig(
@@ -31,13 +31,12 @@ public record UpstreamConfig(
         return new UpstreamConfig(endpoints, tls, user, dialTimeout, pings);
     }
 
-    /** HTTP/2 pings after {@code time} of silence; none if that is zero. */
+    /** Keepalive settings: an HTTP/2 ping is sent after {@code time} without traffic, or never if that is zero. */
     public record Keepalive(Duration time, Duration timeout) {}
 
-    /** A user with the password. */
     public record User(String name, String password) {
 
-        /** Reads {@code NAME:PASSWORD}, which no error repeats. */
+        /** Parses {@code NAME:PASSWORD}. The error message never quotes the text. */
         public static User parse(String text) {
             int colon = text.indexOf(':');
             if (colon <= 0) {

@@ -13,13 +13,13 @@ import org.jspecify.annotations.Nullable;
 interface UpstreamConnection {
     int CONNECT_MILLIS = 3_000;
 
-    /** Bounds the responses that one slow reader leaves in memory. */
+    /** The HTTP/2 receive window per stream, which bounds the responses that a slow reader leaves in memory. */
     int STREAM_WINDOW_BYTES = 1 << 20;
 
     /** The window of a client's watch stream. Hundreds of full ones fit into the {@link WatchBudget}. */
     int WATCH_WINDOW_BYTES = (int) Math.min(STREAM_WINDOW_BYTES, HeapShare.usableBytes() / 2048);
 
-    /** Time for open calls after a GOAWAY: watches never end by themselves. */
+    /** How long open calls may continue after a GOAWAY. A limit is needed because watches never end. */
     long DRAIN_SECONDS = 10;
 
     int HEADERS_BYTES_MAX = 64 << 10;
@@ -27,14 +27,14 @@ interface UpstreamConnection {
     String GATEWAY_HEADER = "grpcgateway-accept";
 
     /**
-     * What a call begins with.
+     * The parameters that start a call, including its first request.
      *
-     * @param token of the user who calls; null for none
-     * @param own whether the proxy itself asks: then in the name of its own user, if it has one
+     * @param token the caller's auth token; null for none
+     * @param own whether this is the proxy's own call, which is made as the proxy's user if it has one
      * @param timeoutNanos {@link Long#MAX_VALUE} for none
      * @param last whether no further request follows
      * @param client the common name of the proxy's client, empty if it has none; null if this process is the client
-     * @param asGateway whether it is marked as from etcd's gateway, whose certificate names no user
+     * @param asGateway whether to send the gRPC gateway's header, which makes etcd ignore the certificate's common name
      */
     record Opening(
             MethodDescriptor<MessageLite, byte[]> method,
@@ -56,7 +56,7 @@ interface UpstreamConnection {
             this(method, token, own, timeoutNanos, request, last, null, false);
         }
 
-        /** See {@link CertificateGuard}. */
+        /** Returns a copy with the token and the gateway flag that {@link CertificateGuard} has chosen. */
         Opening guarded(@Nullable String otherToken, boolean marked) {
             return new Opening(method, otherToken, own, timeoutNanos, request, last, client, marked);
         }
@@ -65,7 +65,7 @@ interface UpstreamConnection {
             return Math.min(99_999_999, timeoutNanos / 1_000_000 + 1) + "m";
         }
 
-        /** The same in the name of this token's user. */
+        /** Returns a copy that carries the given token and needs no further login. */
         Opening by(@Nullable String token) {
             return new Opening(method, token, false, timeoutNanos, request, last);
         }
@@ -76,12 +76,12 @@ interface UpstreamConnection {
     /** Whether the server's stream limit is reached. A further call would wait behind watches that never end. */
     boolean isFull();
 
-    /** Starts a call. {@code opened} gets it once the request is on its way, before any response */
+    /** Starts a call. {@code opened} receives it once the request is being sent, before any response. */
     void call(Opening opening, UpstreamCall.Listener listener, Consumer<UpstreamCall> opened);
 
-    /** Ends the calls that further requests may come for. */
+    /** Fails all client-streaming calls, such as watches, with UNAVAILABLE. Other calls continue. */
     void endStreams(String why);
 
-    /** Idempotent. */
+    /** Closes the connection, which fails its open calls. Idempotent. */
     void close(String why);
 }

@@ -28,8 +28,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The members of the upstream, and which of them is asked: one, as long as it works, so that a client sees its own writes
- * in reads that are not linearizable. Any thread.
+ * Manages the connections to the upstream's members. Calls go to one member for as long as it works, so that a client
+ * sees its own writes in serializable reads. A call that never reached that member fails over to the next. Thread-safe.
  */
 public final class UpstreamEndpoints {
 
@@ -45,11 +45,11 @@ public final class UpstreamEndpoints {
     private final Map<ListenUrl, String> failures = new ConcurrentHashMap<>();
     private final AtomicInteger nextLane = new AtomicInteger();
     private final AtomicInteger current = new AtomicInteger();
-    /** For what the proxy itself asks; null if that is in nobody's name. */
+    /** Authenticates the proxy's own calls; null if no user is configured. */
     private final @Nullable UpstreamLogin login;
-    /** The same at each endpoint; empty if there is none. */
+    /** One login per endpoint, for the proxy's own calls to a specific member; empty if no user is configured. */
     private final List<UpstreamLogin> logins = new ArrayList<>();
-    /** Why no stream may begin; null if one may. */
+    /** The reason for refusing new streaming calls; null while they are allowed. */
     private volatile @Nullable String streamsEnd;
 
     /** @throws IOException if a TLS file cannot be used */
@@ -80,38 +80,38 @@ public final class UpstreamEndpoints {
         return urls.get(endpoint);
     }
 
-    /** The endpoints, each with its last connection error. */
+    /** Returns a text that lists each endpoint with its last connection error. */
     String describeFailures() {
         return urls.stream()
                 .map(url -> url + ": " + failures.getOrDefault(url, "no response"))
                 .collect(Collectors.joining("; "));
     }
 
-    /** The one that is asked. */
+    /** Returns the index of the endpoint that currently receives calls. */
     public int current() {
         return current.get();
     }
 
-    /** Has another one asked from now on, unless somebody else has seen to it. */
+    /** Switches calls to endpoint {@code to}, unless {@code from} is no longer the current endpoint. */
     public void change(int from, int to, String why) {
         if (from != to && current.compareAndSet(from, to)) {
             LOG.warn("switching to upstream endpoint {} from {}: {}", urls.get(to), urls.get(from), why);
-            // Nobody asks it how it is from now on, so nobody would notice that what is still open there is dead.
+            // The old endpoint is no longer monitored, so dead calls on it would go unnoticed.
             abandon(from, why);
         }
     }
 
-    /** Takes the version of the member that is asked. */
+    /** Records the etcd version of the current endpoint. */
     void observeVersion(String version) {
         guard.observe(version);
     }
 
-    /** Ends all connections to an endpoint that does not answer any more, though they are open. */
+    /** Ends the streams to a failed or replaced endpoint, and closes its connections after a grace period. */
     void abandon(int endpoint, String why) {
         lanes.forEach(lane -> lane.loop.execute(() -> lane.retire(endpoint, why)));
     }
 
-    /** Begins a call, on the event loop of the caller if it is on one. What nobody has seen is tried at the others. */
+    /** Starts a call, on the caller's event loop if any. Tries the other endpoints if it never reached a server. */
     void call(Opening opening, UpstreamCall.Listener listener, Consumer<UpstreamCall> opened) {
         if (login != null && opening.own()) {
             login.call(opening, listener, opened);
@@ -120,7 +120,7 @@ public final class UpstreamEndpoints {
         }
     }
 
-    /** A read on the proxy's own behalf. */
+    /** Performs a read on the proxy's own behalf. */
     public <I extends MessageLite, O extends MessageLite> CompletableFuture<O> read(
             MethodDescriptor<I, ?> method, Parser<O> responses, I request, long timeoutMillis) {
         return UnaryCall.ask(
@@ -136,7 +136,7 @@ public final class UpstreamEndpoints {
                 lane.loop, () -> lane.call(new Attempt(lane, opening, listener, opened, current(), urls.size() - 1)));
     }
 
-    /** Begins a call at one of them, whichever is asked otherwise. */
+    /** Starts a call at the given endpoint, which need not be the current one, without failover. */
     void callAt(int endpoint, Opening opening, UpstreamCall.Listener listener) {
         if (!logins.isEmpty() && opening.own()) {
             logins.get(endpoint).call(opening, listener, call -> {});
@@ -150,18 +150,18 @@ public final class UpstreamEndpoints {
         Transport.execute(lane.loop, () -> lane.call(new Attempt(lane, opening, listener, opened, endpoint, 0)));
     }
 
-    /** Ends all calls that go on by themselves, as watches do, and takes no more of them. What was asked is still answered. */
+    /** Fails all client-streaming calls, such as watches, and refuses new ones. Other calls still complete. */
     public void endStreams(String why) {
         streamsEnd = why;
         lanes.forEach(lane -> lane.loop.execute(() -> lane.endStreams(why)));
     }
 
-    /** Ends all connections. */
+    /** Closes all connections. */
     public void abandonAll(String why) {
         lanes.forEach(lane -> lane.loop.execute(() -> lane.closeAll(why)));
     }
 
-    /** The event loop of the caller, or any if it is on none. */
+    /** Returns the current thread's event loop, or any loop if it has none. */
     public Executor ownLoop() {
         return lane().loop;
     }
@@ -193,14 +193,14 @@ public final class UpstreamEndpoints {
         abandonAll("the proxy is stopping");
     }
 
-    /** The connections of one event loop, and confined to it. */
+    /** The connections of one event loop. Confined to that loop. */
     private final class Lane {
 
         private final EventLoop loop;
-        /** By endpoint. */
+        /** The open connections, indexed by endpoint. */
         private final List<List<UpstreamConnection>> connections = new ArrayList<>();
 
-        /** The common name of each connection's certificate. */
+        /** The common name of each connection's client certificate. */
         private final Map<UpstreamConnection, String> shownNames = new HashMap<>();
 
         Lane(EventLoop loop) {
@@ -221,7 +221,7 @@ public final class UpstreamEndpoints {
                 attempt.ended(Status.UNAVAILABLE.withDescription("TLS: " + e.getMessage()), true);
                 return;
             } catch (IllegalArgumentException e) {
-                // Thrown into the event loop, it would leave the caller waiting for ever.
+                // If the exception escaped into the event loop, the caller would wait forever.
                 attempt.ended(Status.UNAVAILABLE.withDescription("invalid endpoint: " + e.getMessage()), true);
                 return;
             }
@@ -229,7 +229,10 @@ public final class UpstreamEndpoints {
             connection.call(attempt.sent, attempt, attempt::begun);
         }
 
-        /** One that takes a further call: some etcds allow few on a connection, and each watch is one for long. */
+        /**
+         * Returns a connection with a free stream, opening one if needed. Some etcd servers allow few streams per
+         * connection, and each watch holds one for a long time.
+         */
         private UpstreamConnection connection(int endpoint) throws IOException {
             List<UpstreamConnection> all = connections.get(endpoint);
             all.removeIf(one -> !one.isUsable() && shownNames.remove(one) != null);
@@ -239,7 +242,7 @@ public final class UpstreamEndpoints {
                 }
             }
             UpstreamConnection made;
-            // Another lane's connection may load another certificate.
+            // Lock, or another event loop could load a different certificate before commonName() is read.
             synchronized (config.tls()) {
                 made = transport.connect(loop, urls.get(endpoint), config);
                 shownNames.put(
@@ -253,7 +256,10 @@ public final class UpstreamEndpoints {
             connections.forEach(all -> all.forEach(open -> open.endStreams(why)));
         }
 
-        /** A member that is stopping still answers what it has admitted. Its GOAWAY may be on its way, and brings a deadline of its own. */
+        /**
+         * Takes an endpoint's connections out of use, and closes them after a delay, because a stopping member still
+         * completes the requests that it admitted. If its GOAWAY arrives meanwhile, the drain timeout applies instead.
+         */
         void retire(int endpoint, String why) {
             for (UpstreamConnection open : List.copyOf(connections.get(endpoint))) {
                 connections.get(endpoint).remove(open);
@@ -275,7 +281,7 @@ public final class UpstreamEndpoints {
         }
     }
 
-    /** One call at one endpoint. */
+    /** One attempt of a call at one endpoint. */
     private final class Attempt implements UpstreamCall.Listener {
 
         private final Lane lane;
@@ -308,7 +314,7 @@ public final class UpstreamEndpoints {
             opened.accept(call);
         }
 
-        /** Further requests may have followed the first one, and would be missing elsewhere. */
+        /** Whether the call can be retried elsewhere. A started stream cannot: its later requests would be lost. */
         private boolean mayBeRepeated() {
             return opening.last() || !begun;
         }

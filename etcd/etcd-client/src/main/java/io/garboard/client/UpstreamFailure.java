@@ -7,10 +7,10 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * What the upstream answered in place of a response, for a client that is to get the same.
+ * An error status from the upstream, in a form that can be relayed to the client.
  *
- * @param error with the status code of the answer, and with its text if that is known here
- * @param text the answer's
+ * @param error the error with the same code and text, or else one with the same code, or else UPSTREAM_FAILED
+ * @param text the upstream's status message
  */
 record UpstreamFailure(EtcdError error, String text) {
 
@@ -22,8 +22,7 @@ record UpstreamFailure(EtcdError error, String text) {
             BY_TEXT.putIfAbsent(error.text(), error);
             BY_CODE.putIfAbsent(error.code().number(), error);
         }
-        // Of a stream's end a client sees the error's own text. After "no leader", etcd's client does not begin it
-        // anew.
+        // Choose the fallbacks, whose text a failed stream reports. After "no leader", etcd's client would not resume.
         BY_CODE.put(EtcdError.STOPPED.code().number(), EtcdError.STOPPED);
         BY_CODE.put(EtcdError.TOO_MANY_REQUESTS.code().number(), EtcdError.TOO_MANY_REQUESTS);
     }

@@ -19,12 +19,12 @@ import io.garboard.etcd.wire.RangeResponse;
 import io.garboard.etcd.wire.TxnResponse;
 import org.jspecify.annotations.Nullable;
 
-/** The upstream's KV service. Stored rows pass as they are, without being decoded. */
+/** Forwards the KV service to the upstream. Rows pass through without being decoded. */
 final class UpstreamKv implements KvService {
 
     private static final EtcdMethod<RangeRequest, RangeResponse> RANGE =
             EtcdMethod.reads(KVGrpc.getRangeMethod(), RangeResponse.parser());
-    /** Of whatever the member knows that is asked. */
+    /** A range that the current endpoint serves from its local state, which may be stale. */
     private static final EtcdMethod<RangeRequest, RangeResponse> SERIALIZABLE_RANGE =
             EtcdMethod.local(KVGrpc.getRangeMethod(), RangeResponse.parser());
 
@@ -41,7 +41,7 @@ final class UpstreamKv implements KvService {
     private static final EtcdMethod<CompactionRequest, CompactionResponse> COMPACT =
             EtcdMethod.changes(KVGrpc.getCompactMethod(), CompactionResponse.parser());
 
-    /** Each holds its first megabyte, and a few copies of one row. */
+    /** The most concurrent list requests. Each holds its first megabyte and a few copies of one row in memory. */
     private static final int LISTS_MAX = (int) Math.max(2, HeapShare.usableBytes() / (12 << 20));
 
     private final RangeTurns turns = new RangeTurns(LISTS_MAX);
@@ -52,7 +52,7 @@ final class UpstreamKv implements KvService {
         this.calls = calls;
     }
 
-    /** An answer is not asked for before there is room to keep it. */
+    /** Sends the request only once the caller has memory available for the response. */
     @Override
     public void range(RequestContext context, RangeRequest request, ResponseCallback<RangeResponse> callback) {
         boolean isLong = !request.getRangeEnd().isEmpty() && !request.getCountOnly();
@@ -80,7 +80,7 @@ final class UpstreamKv implements KvService {
         }
     }
 
-    /** For a read whose response may be large. Only a few of them are under way at a time. */
+    /** Performs a read whose response may be large. Only a limited number of such reads run at a time. */
     void readInTurn(
             RequestContext context,
             RangeRequest request,
@@ -137,7 +137,7 @@ final class UpstreamKv implements KvService {
         }
     }
 
-    /** Fails with RESOURCE_EXHAUSTED if the values are too large to be held at once. */
+    /** Sends a batch of reads as one transaction. Fails with RESOURCE_EXHAUSTED if the response is too large. */
     void readTogether(RequestContext context, TxnRequest reads, ResponseCallback<TxnResponse> callback) {
         calls.call(GATHERED_READS, context, reads, callback);
     }

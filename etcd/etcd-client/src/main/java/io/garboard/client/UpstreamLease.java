@@ -16,7 +16,7 @@ import io.garboard.etcd.rpc.LeaseRevokeResponse;
 import io.garboard.etcd.rpc.LeaseTimeToLiveRequest;
 import io.garboard.etcd.rpc.LeaseTimeToLiveResponse;
 
-/** The upstream's Lease service. A renewal is a stream of one request: the upstream answers and ends it. */
+/** Forwards the Lease service to the upstream. Each keep-alive is sent as a stream with a single request. */
 final class UpstreamLease implements LeaseService {
 
     private final UpstreamCalls calls;

@@ -18,10 +18,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the proxy's own calls in the name of a user, where authentication is on. A token is no longer good when its time is
- * over, the etcd was restarted, or users have changed: then another one is asked for, and the call made again, which the
- * etcd has refused before it looked at it. A member forgets the tokens that are shown to others alone, so whoever asks one
- * member has a login of that member's. Any thread.
+ * Makes the proxy's own calls as a configured user, if authentication is on. A token becomes invalid when it expires,
+ * etcd restarts or users change. This class then logs in again and retries the call once, which is safe because etcd
+ * refused it before executing it. A member expires tokens that are used only at other members, so calls to a specific
+ * member need their own instance. Thread-safe.
  */
 final class UpstreamLogin {
 
@@ -31,12 +31,12 @@ final class UpstreamLogin {
     static final Set<EtcdError> NO_GOOD_TOKEN =
             EnumSet.of(EtcdError.USER_EMPTY, EtcdError.INVALID_AUTH_TOKEN, EtcdError.AUTH_OLD_REVISION);
 
-    /** Begins a call as it is. */
+    /** Starts a call without adding authentication. */
     interface Target {
         void call(Opening opening, UpstreamCall.Listener listener, Consumer<UpstreamCall> opened);
     }
 
-    /** A call that needs another token, and who is told if there is none. */
+    /** A call that waits for a new token, and the listener to notify if the login fails. */
     private record Waiting(Runnable begin, UpstreamCall.Listener listener) {}
 
     private final User user;
@@ -50,19 +50,18 @@ final class UpstreamLogin {
         this.cluster = cluster;
     }
 
-    /** Begins a call in the name of the user. */
     void call(Opening opening, UpstreamCall.Listener listener, Consumer<UpstreamCall> opened) {
         Runnable begin = () -> cluster.call(opening.by(token), listener, opened);
         if (opening.last()) {
             String shown = token;
             cluster.call(opening.by(shown), retrying(shown, begin, listener), opened);
         } else {
-            // A watch is refused in an answer, and its stream goes on.
+            // Log in first: a watch with a bad token gets an error response, not a failed call that could be retried.
             renew(token, new Waiting(begin, listener));
         }
     }
 
-    /** Has a call made a second time if its token is not taken. */
+    /** Returns a listener that logs in and retries the call once if its token is rejected. */
     private UpstreamCall.Listener retrying(@Nullable String shown, Runnable again, UpstreamCall.Listener listener) {
         return new UpstreamCall.Listener() {
             @Override
@@ -97,7 +96,7 @@ final class UpstreamLogin {
         };
     }
 
-    /** Gets another token than this one, unless there is one already. */
+    /** Starts the call after a new login, or at once if the refused token has already been replaced. */
     private void renew(@Nullable String refused, Waiting call) {
         boolean isRefused;
         boolean isFirst;

@@ -21,7 +21,7 @@ import io.garboard.etcd.rpc.MoveLeaderResponse;
 import io.garboard.etcd.rpc.StatusRequest;
 import io.garboard.etcd.rpc.StatusResponse;
 
-/** The upstream's Maintenance service: of the member that is asked at the moment. */
+/** Forwards the Maintenance service to the upstream member that currently receives calls. */
 final class UpstreamMaintenance implements MaintenanceService {
 
     private final UpstreamCalls calls;

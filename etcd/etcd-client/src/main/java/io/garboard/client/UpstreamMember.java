@@ -19,8 +19,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * An etcd cluster that is served through a proxy. Requests, answers, errors and streams pass as they are: revisions, ids and
- * the order of events are the cluster's. Any thread.
+ * Presents a remote etcd cluster as a {@link Member}. Requests, responses, errors and streams pass through, so
+ * revisions, ids and the order of events are the cluster's. Thread-safe.
  */
 public final class UpstreamMember implements Member, AutoCloseable {
 
@@ -33,7 +33,7 @@ public final class UpstreamMember implements Member, AutoCloseable {
     private final ClusterService cluster;
     private final AuthService auth;
 
-    /** Connects to nothing yet. The route is closed with this. */
+    /** Creates the member without connecting. Closing it also closes the route. */
     public UpstreamMember(ClusterRoute route, MemberThreads threads) {
         this.route = route;
         UpstreamCalls calls = new UpstreamCalls(route);
@@ -47,15 +47,15 @@ public final class UpstreamMember implements Member, AutoCloseable {
     }
 
     /**
-     * Returns once a member of the cluster has answered.
+     * Waits until a member of the cluster responds, and starts monitoring the cluster.
      *
-     * @throws IOException if none has within that time
+     * @throws IOException if no member responds within the timeout
      */
     public void awaitAnswer(long timeoutMillis) throws IOException, InterruptedException {
         monitor.start(timeoutMillis);
     }
 
-    /** The etcd's version as it says itself, as in {@code 3.5.30}. */
+    /** Returns the version that the upstream reports, such as {@code 3.5.30}. */
     public String version() {
         return monitor.status().getVersion();
     }
@@ -105,7 +105,7 @@ public final class UpstreamMember implements Member, AutoCloseable {
         return monitor.status().getIsLearner();
     }
 
-    /** Clients are told of it by the minor version of the member that is asked: no client's request says more. */
+    /** Derives the cluster version from the current endpoint's minor version, since no gRPC method returns it. */
     @Override
     public String clusterVersion() {
         String version = version();
@@ -134,7 +134,7 @@ public final class UpstreamMember implements Member, AutoCloseable {
         route.close();
     }
 
-    /** What the upstream's status tells. All else is among its own metrics. */
+    /** The metrics that can be derived from the upstream's Status response. The upstream exports the rest itself. */
     private record StatusMetrics(UpstreamMonitor monitor) implements MemberMetrics {
 
         @Override

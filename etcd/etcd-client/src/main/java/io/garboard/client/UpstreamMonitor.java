@@ -25,8 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks the upstream once a second how it is, and has another member asked if the one that is does not answer or has no
- * leader. A thread of its own; what it has seen is for any.
+ * Polls the upstream's status once a second, and switches to another member if the current one does not respond, has no
+ * leader or is a learner. Polling runs in the background; any thread may read the results.
  */
 final class UpstreamMonitor implements AutoCloseable {
 
@@ -36,24 +36,24 @@ final class UpstreamMonitor implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(UpstreamMonitor.class);
     private static final long INTERVAL_MILLIS = 1_000;
     private static final long ANSWER_MILLIS = 3_000;
-    /** So many times in a row a member may leave a question unanswered before its connections are given up. */
+    /** The number of consecutive status timeouts after which a member's connections are closed. */
     private static final int SILENCES_MAX = 5;
 
-    /** With authentication on, an etcd tells it to administrators alone. */
+    /** The errors with which etcd denies Status to non-administrators while authentication is on. */
     private static final Set<EtcdError> NOT_FOR_THIS_USER = EnumSet.of(
             EtcdError.USER_EMPTY, EtcdError.PERMISSION_DENIED, EtcdError.INVALID_AUTH_TOKEN, EtcdError.AUTH_FAILED);
 
-    /** Of one that serves and tells no more. */
+    /** The status assumed for a member that responds, but denies the Status request. */
     private static final StatusResponse UNTOLD =
             StatusResponse.newBuilder().setVersion("3.4.0").setLeader(1).build();
 
-    /** As etcd prints an alarm among the errors of its status. */
+    /** Matches an alarm in the {@code errors} field of etcd's Status response. */
     private static final Pattern ALARM = Pattern.compile("(?:memberID:(\\d+) )?alarm:(\\w+) ?");
 
     private final ClusterRoute route;
     private final MemberThreads threads;
     private volatile Poller poller = Poller.NONE;
-    // Confined to whoever looks.
+    // Confined to the polling thread.
     private UpstreamEndpoints endpoints;
     private int[] silences;
     private volatile @Nullable StatusResponse last;
@@ -69,9 +69,9 @@ final class UpstreamMonitor implements AutoCloseable {
     }
 
     /**
-     * Returns when the upstream has answered.
+     * Waits until the upstream responds, and then starts polling in the background.
      *
-     * @throws IOException if it has not within that time
+     * @throws IOException if the upstream does not respond within the timeout
      */
     void start(long timeoutMillis) throws IOException, InterruptedException {
         long began = System.nanoTime();
@@ -88,7 +88,7 @@ final class UpstreamMonitor implements AutoCloseable {
         });
     }
 
-    /** Whether any member answers; prefers the one that is asked now, and those with a leader. */
+    /** Selects an endpoint, preferring voters with a leader, then the current one. Returns false if none responds. */
     private boolean look() throws InterruptedException {
         if (endpoints != route.inUse()) {
             endpoints = route.inUse();
@@ -103,7 +103,7 @@ final class UpstreamMonitor implements AutoCloseable {
             int endpoint = (current + i) % endpoints.size();
             StatusResponse answer = ask(endpoint, troubles);
             if (i == 0 && !wasSilent && silences[current] == 1) {
-                // Once is no reason to go elsewhere, which ends all watches.
+                // Do not switch endpoints after a single timeout, because switching ends all watches.
                 return answers;
             }
             if (answer != null && (status == null || serves(answer))) {
@@ -149,8 +149,7 @@ final class UpstreamMonitor implements AutoCloseable {
             String trouble = endpoints.url(endpoint) + " has not answered for " + ANSWER_MILLIS + " ms";
             troubles.add(trouble);
             if (++silences[endpoint] == SILENCES_MAX) {
-                // Its host may be gone without a word. One that is only busy loses its watches, which clients begin
-                // anew.
+                // The host may have died silently. If it is only busy, clients simply reopen their watches.
                 silences[endpoint] = 0;
                 endpoints.abandon(endpoint, trouble);
             }
@@ -158,7 +157,7 @@ final class UpstreamMonitor implements AutoCloseable {
         return null;
     }
 
-    /** What was known before is as good as nothing new. */
+    /** Handles a denied Status request: warns once, and returns the last known status or a placeholder. */
     private StatusResponse untold(int endpoint, RefusedException refusal) {
         silences[endpoint] = 0;
         if (!isUntold) {
@@ -182,12 +181,12 @@ final class UpstreamMonitor implements AutoCloseable {
         wasLost = !answered;
     }
 
-    /** Whether a leader was known a moment ago. */
+    /** Whether the upstream responded to the latest poll and reported a leader. */
     boolean hasLeader() {
         return answers && status().getLeader() != 0;
     }
 
-    /** The last that was heard. */
+    /** Returns the most recent status, or an empty one before the first response. */
     StatusResponse status() {
         StatusResponse now = last;
         return now == null ? StatusResponse.getDefaultInstance() : now;
@@ -197,7 +196,7 @@ final class UpstreamMonitor implements AutoCloseable {
         return status().getHeader();
     }
 
-    /** Asking for them would be an entry in the upstream's log; it tells them in its status, too. */
+    /** Parses the alarms from the latest status, because an Alarm request would add to the upstream's Raft log. */
     List<AlarmMember> alarms() {
         List<AlarmMember> alarms = new ArrayList<>();
         for (String error : status().getErrorsList()) {

@@ -10,7 +10,7 @@ import io.garboard.etcd.rpc.SnapshotResponse;
 import io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
-/** The upstream's state on its way to one client. */
+/** Streams a snapshot from the upstream to one client. */
 final class UpstreamSnapshot implements SnapshotStream {
 
     private static final EtcdMethod<SnapshotRequest, SnapshotResponse> SNAPSHOT =
@@ -39,7 +39,7 @@ final class UpstreamSnapshot implements SnapshotStream {
         }
     }
 
-    /** As far as the upstream says: etcd does not. */
+    /** Returns the revision in the last chunk's header, or 0 if the upstream omits it, as etcd does. */
     @Override
     public long revision() {
         return revision;
@@ -57,7 +57,7 @@ final class UpstreamSnapshot implements SnapshotStream {
         if (end == null || end.isOk()) {
             return null;
         }
-        // etcd 3.5 denies a snapshot with UNKNOWN and a text of its own, which a stream cannot pass on.
+        // etcd 3.5 denies a snapshot with UNKNOWN and a non-standard message, which a SnapshotStream cannot relay.
         return String.valueOf(end.getDescription()).startsWith("auth: ")
                 ? EtcdError.PERMISSION_DENIED
                 : UpstreamFailure.of(end).error();

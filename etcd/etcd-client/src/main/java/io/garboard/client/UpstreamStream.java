@@ -13,12 +13,12 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A call with many responses, which wait here until they are polled. What is not polled is not asked of the upstream beyond
- * some room. Any thread; the lock is held for moments only.
+ * A streaming call whose responses are queued until they are polled. A full queue applies backpressure to the upstream.
+ * Thread-safe; the lock is held only briefly.
  */
 final class UpstreamStream implements UpstreamCall.Listener {
 
-    /** Of responses that wait; one that is longer waits alone. */
+    /** The size of queued responses at which reading pauses. A single response may exceed it. */
     private static final int WAITING_BYTES = 256 << 10;
 
     /** What an unsent request costs besides its encoded size. */
@@ -27,7 +27,7 @@ final class UpstreamStream implements UpstreamCall.Listener {
     private final UpstreamEndpoints endpoints;
     private final Runnable onReady;
     private final Queue<byte[]> responses = new ArrayDeque<>();
-    /** Requests that were made before the call began. */
+    /** Requests that wait for the call to open. */
     private final List<Opening> early = new ArrayList<>();
 
     /** Null for this process's own streams, which are few. */
@@ -75,7 +75,7 @@ final class UpstreamStream implements UpstreamCall.Listener {
         }
     }
 
-    /** The first request begins the call. */
+    /** Sends a request. The first one starts the call. */
     void send(Opening request) {
         UpstreamCall current;
         synchronized (this) {
@@ -177,7 +177,7 @@ final class UpstreamStream implements UpstreamCall.Listener {
         onReady.run();
     }
 
-    /** Null if there is none now; then {@code onReady} follows. */
+    /** Returns the next response, or null if none is queued. {@code onReady} is called when one arrives. */
     byte @Nullable [] poll() {
         byte[] response;
         UpstreamCall waiting = null;
@@ -216,7 +216,7 @@ final class UpstreamStream implements UpstreamCall.Listener {
         budget.polled();
     }
 
-    /** How the call has ended, once everything before that was polled; null before. */
+    /** Returns the call's final status once it has ended and all responses were polled; null until then. */
     synchronized @Nullable Status end() {
         return responses.isEmpty() ? end : null;
     }
@@ -226,7 +226,7 @@ final class UpstreamStream implements UpstreamCall.Listener {
         return unseen;
     }
 
-    /** Nobody polls any more. Idempotent. */
+    /** Cancels the call and drops the queued responses. Idempotent. */
     void close() {
         UpstreamCall current;
         synchronized (this) {

@@ -16,11 +16,11 @@ import io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Each client's stream is one of the upstream's, so ids, order and progress are the upstream's own. When that breaks off, so
- * does the client's, and the client goes on where it was, as it does when an etcd is restarted.
+ * Maps each client watch stream to one upstream stream, so ids, order and progress are the upstream's. If the upstream
+ * stream breaks, so does the client's, and the client resumes as it does after an etcd restart.
  *
- * <p>An etcd sends a thousand revisions to a watcher that lags in one message, however long that is. It is always asked for
- * {@link Fragments}, so that no more than some of it has to be held here.
+ * <p>etcd sends a lagging watcher up to a thousand revisions in one message of unlimited size. To bound memory, this
+ * class always requests {@link Fragments fragments}.
  */
 final class UpstreamWatch implements WatchService {
 

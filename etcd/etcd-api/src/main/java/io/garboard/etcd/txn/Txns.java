@@ -29,12 +29,12 @@ public final class Txns {
         return compare(key, CompareTarget.MOD, result).setModRevision(revision);
     }
 
-    /** Holds if the key was last put at exactly this revision. */
+    /** Returns a comparison that holds if the key's mod revision equals {@code modRevision}. */
     public static Compare unchanged(ByteString key, long modRevision) {
         return modRevision(key, CompareResult.EQUAL, modRevision).build();
     }
 
-    /** Holds if no key of the range was put after this revision. */
+    /** Returns a comparison that holds if no existing key in the range was put after {@code revision}. */
     public static Compare nothingNewer(ByteString key, ByteString rangeEnd, long revision) {
         return modRevision(key, CompareResult.LESS, revision + 1)
                 .setRangeEnd(rangeEnd)
@@ -45,7 +45,6 @@ public final class Txns {
         return version(key, CompareResult.GREATER, 0).build();
     }
 
-    /** A comparison that never holds. */
     public static Compare never(ByteString key) {
         return version(key, CompareResult.LESS, 0).build();
     }
@@ -76,14 +75,14 @@ public final class Txns {
         return RequestOp.newBuilder().setRequestTxn(txn).build();
     }
 
-    /** The response to a put that was sent as a transaction's only operation. */
+    /** Extracts the response to a put that was sent as a transaction's only operation. */
     public static PutResponse onlyPut(TxnResponse outer) {
         return outer.getResponses(0).getResponsePut().toBuilder()
                 .setHeader(outer.getHeader())
                 .build();
     }
 
-    /** The same for a nested transaction. */
+    /** Extracts the response to a nested transaction that was sent as the outer transaction's only operation. */
     public static TxnResponse onlyTxn(TxnResponse outer) {
         return outer.getResponses(0).getResponseTxn().toBuilder()
                 .setHeader(outer.getHeader())

@@ -1,4 +1,4 @@
-/** Shorthands for etcd's messages, written by hand. */
+/** Hand-written helpers that build etcd's protobuf messages. */
 @NullMarked
 package io.garboard.etcd.txn;
 

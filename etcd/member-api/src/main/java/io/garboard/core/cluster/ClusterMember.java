@@ -17,22 +17,20 @@ public record ClusterMember(long id, String name, List<String> peerUrls, List<St
         clientUrls = List.copyOf(clientUrls);
     }
 
-    /** Whether it has run at least once: a member tells its name then. */
+    /** Whether the member has started at least once, which is when it publishes its name. */
     public boolean isStarted() {
         return !name.isEmpty();
     }
 
-    /** The same member, reached elsewhere. */
     public ClusterMember withPeerUrls(List<String> newPeerUrls) {
         return new ClusterMember(id, name, newPeerUrls, clientUrls, learner);
     }
 
-    /** The same member as a voter. */
     public ClusterMember promoted() {
         return new ClusterMember(id, name, peerUrls, clientUrls, false);
     }
 
-    /** The same member with what it says of itself. */
+    /** Returns a copy with the name and client URLs that the member has published. */
     public ClusterMember withAttributes(String newName, List<String> newClientUrls) {
         return new ClusterMember(id, newName, peerUrls, newClientUrls, learner);
     }

@@ -1,17 +1,17 @@
 package io.garboard.core.cluster;
 
-/** Why the connection to another member has failed last. */
+/** The most recent failure of the connection to another member. */
 public record LinkError(Kind kind, String text) {
 
     public enum Kind {
-        /** Nothing listens there. */
+        /** The connection was refused: nothing listens at the peer's address. */
         REFUSED,
         /** The host name does not resolve. */
         DNS,
         TLS,
-        /** The member answered, and turned this one away. */
+        /** The peer responded, but rejected this member. */
         REJECTED,
-        /** Entries got no answer, although heartbeats did. */
+        /** The connection for Raft entries stopped responding, although the one for heartbeats works. */
         ENTRIES_LOST,
         /** A timeout, or a connection that broke. */
         OTHER

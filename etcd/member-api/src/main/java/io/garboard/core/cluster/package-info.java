@@ -1,4 +1,4 @@
-/** The description of a member, which the ports, the peer network and the membership share. */
+/** Descriptions of members and peer links, shared by the service interfaces, peer network and membership. */
 @NullMarked
 package io.garboard.core.cluster;
 

@@ -1,17 +1,17 @@
 package io.garboard.core.disk;
 
 /**
- * The WAL's writes with their fsyncs, since the member started.
+ * The time spent in WAL writes, including their fsyncs, since the member started.
  *
- * @param slowTotalNanos of those that took over 100 ms
- * @param runningNanos of the current one; 0 if there is none
- * @param slowNanos of the last slow one
- * @param slowAgoNanos since that one returned
+ * @param slowTotalNanos the total duration of slow writes, which are those over 100 ms
+ * @param runningNanos how long the current write has been running; 0 if there is none
+ * @param slowNanos the duration of the last slow write
+ * @param slowAgoNanos the time since the last slow write finished
  */
 public record WalFsyncs(long totalNanos, long slowTotalNanos, long runningNanos, long slowNanos, long slowAgoNanos) {
     public static final WalFsyncs NONE = new WalFsyncs(0, 0, 0, 0, 0);
 
-    /** The duration of a slow or running fsync within this recent period; 0 if there was none. */
+    /** Returns the longer duration of the running fsync and of the last slow one within the period; 0 if neither. */
     public long slowWithin(long periodNanos) {
         return Math.max(runningNanos, slowAgoNanos <= periodNanos ? slowNanos : 0);
     }

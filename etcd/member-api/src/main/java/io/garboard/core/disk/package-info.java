@@ -1,4 +1,4 @@
-/** What the Raft node observes of its disk, and the services report. */
+/** Disk latency statistics, which the Raft node measures and the services report. */
 @NullMarked
 package io.garboard.core.disk;
 

@@ -76,7 +76,7 @@ public enum EtcdError {
     AUTH_NOT_ENABLED(FAILED_PRECONDITION, "etcdserver: authentication is not enabled"),
     PERMISSION_DENIED(GrpcCode.PERMISSION_DENIED, "etcdserver: permission denied"),
     INVALID_AUTH_TOKEN(UNAUTHENTICATED, "etcdserver: invalid auth token"),
-    /** Like the next one without a code of its own: etcd hands on what its libraries say. */
+    /** etcd passes this error on from its bcrypt library, so the status code is UNKNOWN. */
     PASSWORD_TOO_LONG(UNKNOWN, "bcrypt: password length exceeds 72 bytes"),
     CANNOT_SIGN_TOKEN(UNKNOWN, "auth: token signing attempted with verify-only key"),
     /** etcd's error for a password hash that is not base64, despite its text. */
@@ -89,49 +89,49 @@ public enum EtcdError {
     TIMEOUT(UNAVAILABLE, "etcdserver: request timed out"),
     TIMEOUT_LEADER_LOST(UNAVAILABLE, "etcdserver: request timed out, possibly due to previous leader failure"),
     TIMEOUT_CONNECTION_LOST(UNAVAILABLE, "etcdserver: request timed out, possibly due to connection lost"),
-    /** Go's text for a deadline that passed: what a write gets that waited in vain for a leader. */
+    /** Go's text for an expired deadline. A write gets it if it timed out while waiting for a leader. */
     DEADLINE_EXCEEDED(GrpcCode.DEADLINE_EXCEEDED, "context deadline exceeded"),
-    /** etcd has no status code of its own for it, so clients get UNKNOWN. */
+    /** etcd assigns this error no status code, so clients get UNKNOWN. */
     UNKNOWN_METHOD(UNKNOWN, "etcdserver: unknown method"),
-    /** As the one before. */
+    /** etcd assigns this error no status code, so clients get UNKNOWN. */
     TIMEOUT_LEADER_TRANSFER(UNKNOWN, "etcdserver: request timed out, leader transfer took too long"),
     TIMEOUT_APPLY_TOO_SLOW(UNAVAILABLE, "etcdserver: request timed out, waiting for the applied index took too long"),
 
-    /** Not etcd's: the value was made ready for the log by rules that have changed since. Module encryption tries again. */
+    /** Garboard's own: a write was prepared under outdated encryption rules. The encryption layer retries it. */
     ENCRYPTION_CHANGED(UNAVAILABLE, "garboard: encryption changed while the request was on its way"),
-    /** Not etcd's. */
+    /** Garboard's own: a data key is not unwrapped, for example during a key service outage. */
     KEYS_UNAVAILABLE(UNAVAILABLE, "garboard: the keys of encrypted values are not available"),
-    /** Not etcd's. */
+    /** Garboard's own: a stored value cannot be decrypted, and a retry will not help. */
     VALUE_UNREADABLE(DATA_LOSS, "garboard: an encrypted value cannot be decrypted"),
 
-    /** In the words of grpc-go, which etcd's clients know from answers that are too long. */
+    /** A response is too large. The text starts like grpc-go's, which etcd's clients already know. */
     ANSWER_TOO_LARGE(
             RESOURCE_EXHAUSTED,
             "grpc: trying to send message larger than max: read less at a time, with a limit or a smaller range"),
-    /** The same of a write. */
+    /** The response to a write is too large, but the write was applied. */
     ANSWER_TOO_LARGE_APPLIED(
             RESOURCE_EXHAUSTED,
             "grpc: trying to send message larger than max: the request was applied, do not repeat it; read apart from writing"),
-    /** Not etcd's. */
+    /** Garboard's own error; etcd does not limit the size of a deletion. */
     DELETION_TOO_LARGE(
             RESOURCE_EXHAUSTED,
             "garboard: nothing was deleted, since so many keys do not fit into memory: delete a smaller range at a time"),
-    /** Not etcd's. */
+    /** Garboard's own error; etcd does not limit the cost of comparisons. */
     TOO_MUCH_COMPARED(
             RESOURCE_EXHAUSTED,
             "garboard: the transaction was not applied, since comparing took too long: compare fewer keys at a time"),
 
     /**
-     * The words of etcd's client for a request that nobody has seen: it makes it again then, also if that is a write. Of a
-     * proxy whose upstream cannot be reached.
+     * The proxy cannot reach its upstream. etcd's client takes this exact text to mean that the request was never sent,
+     * and retries it even if it is a write.
      */
     UNREACHABLE(UNAVAILABLE, "there is no connection available"),
-    /** Not etcd's: an upstream that does not know a method. */
+    /** Garboard's own: the proxy's upstream does not implement the method. */
     NOT_SERVED(GrpcCode.UNIMPLEMENTED, "garboard: the upstream does not serve this"),
-    /** Not etcd's: an upstream that failed without etcd's words for it. */
+    /** Garboard's own: the proxy's upstream failed in a way that matches no etcd error. */
     UPSTREAM_FAILED(GrpcCode.INTERNAL, "garboard: the upstream failed"),
 
-    /** Not etcd's: an unexpected exception, which the log describes. */
+    /** Garboard's own: an unexpected exception, which the server's log describes. */
     INTERNAL_ERROR(GrpcCode.INTERNAL, "garboard: internal error"),
     CORRUPT(DATA_LOSS, "etcdserver: corrupt cluster"),
     REQUEST_CANCELED(CANCELLED, "etcdserver: request canceled");
@@ -148,17 +148,17 @@ public enum EtcdError {
         return code;
     }
 
-    /** What a client gets as the status message. */
+    /** Returns the gRPC status message that clients get. */
     public String text() {
         return text;
     }
 
-    /** As etcd writes it into texts of its own, where clients look for the one in the other. */
+    /** Formats the error as grpc-go does. etcd uses this form in a watch's cancel reason, and clients match it. */
     public String goText() {
         return "rpc error: code = " + code.goName() + " desc = " + text;
     }
 
-    /** The gRPC status codes that etcd answers with, by their numbers on the wire: the core needs no gRPC library. */
+    /** The gRPC status codes that etcd returns. They are defined here so that the core needs no gRPC library. */
     public enum GrpcCode {
         CANCELLED(1),
         UNKNOWN(2),
@@ -181,7 +181,7 @@ public enum EtcdError {
             this.number = number;
         }
 
-        /** As Go's library prints it: {@code PermissionDenied}. */
+        /** Returns the name as grpc-go prints it, such as {@code PermissionDenied}. */
         String goName() {
             if (this == CANCELLED) {
                 return "Canceled";
@@ -193,7 +193,6 @@ public enum EtcdError {
             return name.toString();
         }
 
-        /** The number on the wire. */
         public int number() {
             return number;
         }

@@ -1,4 +1,4 @@
-/** What can go wrong for a client: etcd's status codes and texts, in one place. */
+/** The errors that clients can see: etcd's status codes and texts, in one place. */
 @NullMarked
 package io.garboard.core.error;
 

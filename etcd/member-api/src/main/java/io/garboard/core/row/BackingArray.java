@@ -8,7 +8,7 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
-/** The array behind a byte string, or a copy if there is no single one. */
+/** Exposes the array that backs a {@code ByteString}, or a copy if no single array does. */
 final class BackingArray extends ByteOutput {
     byte[] bytes = {};
     int offset;

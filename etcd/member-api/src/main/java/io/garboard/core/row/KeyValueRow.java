@@ -24,10 +24,10 @@ public final class KeyValueRow {
     private static final int VALUE_TAG = (5 << 3) | 2;
     private static final int LEASE_TAG = 6 << 3;
 
-    /** A tag and the longest varint. */
+    /** The most bytes that a field's tag and the following varint can take. */
     private static final int FIELD_START_BYTES_MAX = 11;
 
-    // For reading only. Offsets are into bytes, which is not a copy.
+    // Callers must not modify these fields. The offsets index into bytes, which is not a copy.
     public byte[] bytes = {};
     public int start;
     public int end;
@@ -36,7 +36,7 @@ public final class KeyValueRow {
     public int valueStart;
     public int valueLength;
 
-    /** The value's tag, or where it would be. */
+    /** The offset of the value field's tag, or of where it would be if the value is empty. */
     int valueFieldStart;
 
     private long createRevision;
@@ -45,7 +45,7 @@ public final class KeyValueRow {
     private long leaseId;
     private int at;
 
-    /** The key of a row, without reading the rest. Shares the row's bytes; any thread. */
+    /** Returns a row's key without parsing the rest. The result shares the row's bytes. Thread-safe. */
     public static ByteString keyOf(ByteString row) {
         if (row.isEmpty() || row.byteAt(0) != KEY_TAG) {
             throw new IllegalArgumentException("a stored row has no key");
@@ -62,7 +62,7 @@ public final class KeyValueRow {
         return row.substring(at, at + length);
     }
 
-    /** Used to detect that a row has changed. Any thread. */
+    /** Returns the digest that is used to detect that a row has changed. Thread-safe. */
     public static byte[] sha256(byte[] row) {
         try {
             return MessageDigest.getInstance("SHA-256").digest(row);
@@ -71,7 +71,7 @@ public final class KeyValueRow {
         }
     }
 
-    /** Reads a row from the engine; a malformed one is CORRUPT. */
+    /** Parses a row that was read from the backend. A malformed row is reported as corruption. */
     public KeyValueRow read(byte[] row) throws StorageException {
         return readStored(row, row.length);
     }
@@ -90,7 +90,7 @@ public final class KeyValueRow {
         }
     }
 
-    /** Reads a row that a member has returned, without copying it; a malformed one is a bug. */
+    /** Parses a row from a service's response, without copying it. A malformed row indicates a bug. */
     public KeyValueRow read(ByteString row) {
         BackingArray array = BackingArray.of(row);
         return read(array.bytes, array.offset, array.length);
@@ -109,11 +109,11 @@ public final class KeyValueRow {
     }
 
     /**
-     * Parses a partly loaded row at the start of {@code array}.
+     * Parses a row at the start of {@code array} whose middle part, the gap, has not been loaded.
      *
      * @param gapStart the offset of the first missing byte
-     * @param gapEnd exclusive
-     * @return whether the gap lies within the value and spares its first {@code valueStartBytes} and last
+     * @param gapEnd the offset after the last missing byte
+     * @return whether the gap lies within the value and excludes its first {@code valueStartBytes} and last
      *     {@code valueEndBytes}; if false, the fields are undefined
      */
     public boolean readAround(
@@ -318,7 +318,7 @@ public final class KeyValueRow {
         }
     }
 
-    /** The row of a put. */
+    /** Encodes the row that a put stores. */
     public static byte[] encode(
             byte[] key, long createRevision, long modRevision, long version, ByteString value, long leaseId) {
         int length = bytesSize(key.length)
@@ -342,14 +342,14 @@ public final class KeyValueRow {
         return row;
     }
 
-    /** The row of a deletion as it is stored: the key alone. */
+    /** Encodes the row that a deletion stores, which contains only the key. */
     public static byte[] encodeTombstone(byte[] key) {
         byte[] row = new byte[bytesSize(key.length)];
         putBytes(row, 0, KEY_TAG, key);
         return row;
     }
 
-    /** The row of a delete event: the key and the revision of the deletion. */
+    /** Encodes the row of a delete event: the key and the revision of the deletion. */
     public static byte[] encodeDeletion(byte[] key, long modRevision) {
         byte[] row = new byte[bytesSize(key.length) + numberSize(modRevision)];
         putNumber(row, putBytes(row, 0, KEY_TAG, key), MOD_TAG, modRevision);

@@ -15,18 +15,18 @@ import java.nio.ByteOrder;
  */
 public record Revision(long main, long sub) implements Comparable<Revision> {
 
-    /** Bytes of a row's key without the mark of a deletion. */
+    /** The length of a row's key in bytes, without the tombstone marker. */
     private static final int KEY_LENGTH = 17;
 
     private static final int SUB_OFFSET = 9;
     private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
-    /** The key of a put's row. */
+    /** Returns the backend key of the row that a put stores at this revision. */
     public static byte[] key(long main, long sub) {
         return fill(new byte[KEY_LENGTH], main, sub);
     }
 
-    /** The key of a deletion's row. */
+    /** Returns the backend key of the row that a deletion stores at this revision. */
     public static byte[] tombstoneKey(long main, long sub) {
         byte[] key = fill(new byte[KEY_LENGTH + 1], main, sub);
         key[KEY_LENGTH] = 't';

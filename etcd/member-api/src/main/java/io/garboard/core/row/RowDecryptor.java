@@ -3,31 +3,31 @@ package io.garboard.core.row;
 import io.garboard.core.error.EtcdError;
 
 /**
- * Gives a stored row as its writer meant it, for hashes that have to be equal whatever the rows look like on disk. Called
- * from any thread, for every row that is hashed; must not block.
+ * Decrypts stored rows for hashing, so that hashes do not depend on how the rows are encrypted. Called from any thread,
+ * for every row that is hashed; must not block.
  */
 @FunctionalInterface
 public interface RowDecryptor {
 
-    /** Rows are stored as they are. */
+    /** Returns every row unchanged, for a store without encryption. */
     RowDecryptor IDENTITY = row -> row;
 
     /**
-     * The row, or the same row with another value.
+     * Returns the row with its value decrypted, or the row itself if it is not encrypted.
      *
-     * @param row an encoded {@code mvccpb.KeyValue}; not to be changed
-     * @throws UnreadableRowException if that cannot be told, now or at all
+     * @param row an encoded {@code mvccpb.KeyValue}, which must not be modified
+     * @throws UnreadableRowException if the value cannot be decrypted, temporarily or permanently
      */
     byte[] plain(byte[] row) throws UnreadableRowException;
 
-    /** What a row means cannot be told. */
+    /** Thrown if a row's value cannot be decrypted. */
     public final class UnreadableRowException extends Exception {
 
         private static final long serialVersionUID = 1;
 
         private final EtcdError error;
 
-        /** @param error what the request for the hash gets */
+        /** @param error the error that the hash request fails with */
         public UnreadableRowException(EtcdError error, String message) {
             super(message, null, false, false);
             this.error = error;

@@ -1,4 +1,4 @@
-/** Rows of the key table, as the ports hand them over. */
+/** The encoded rows of the key table, in the form that the service interfaces pass them. */
 @NullMarked
 package io.garboard.core.row;
 

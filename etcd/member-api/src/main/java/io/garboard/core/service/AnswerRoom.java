@@ -1,20 +1,20 @@
 package io.garboard.core.service;
 
 /**
- * Room for the answers to one caller. Whoever asks faster than he takes the answers would have the member keep them all; so
- * each read asks here first, right before it reads. Any thread.
+ * Applies backpressure to one caller's reads. A client that sends requests faster than it consumes responses would make
+ * the member buffer them all, so each read checks here just before it runs. Thread-safe.
  */
 @FunctionalInterface
 public interface AnswerRoom {
 
-    /** For a caller who takes what he asked for. */
+    /** Never delays a read. For callers that consume their responses at once. */
     AnswerRoom UNLIMITED = (isLong, retry) -> true;
 
     /**
      * Whether a read may begin.
      *
-     * @param isLong whether the answer may have more than some dozen rows
-     * @param retry run if it may not, once it is worth asking again, and also when the caller is gone; must not block
+     * @param isLong whether the response may have more than a few dozen rows
+     * @param retry if the result is false, runs once there may be room or the caller is gone; must not block
      */
     boolean isFree(boolean isLong, Runnable retry);
 }

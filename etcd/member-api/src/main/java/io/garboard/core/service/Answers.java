@@ -9,14 +9,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 
-/** Waits for answers, on threads that may. */
+/** Adapts callback-based requests to futures and, for threads that may block, to blocking calls. */
 public final class Answers {
 
     private static final long ANSWER_SECONDS = 10;
 
     private Answers() {}
 
-    /** The answer was an error. */
+    /** Thrown if a request failed with an {@link EtcdError}. */
     public static final class RefusedException extends IOException {
 
         private static final long serialVersionUID = 1;
@@ -34,16 +34,16 @@ public final class Answers {
     }
 
     /**
-     * Makes a request and returns what comes of it.
+     * Makes a request and waits up to 10 seconds for its response.
      *
-     * @throws RefusedException if that is an error
-     * @throws IOException if there is none in time: it may come all the same
+     * @throws RefusedException if the request fails
+     * @throws IOException on a timeout, after which the request may still take effect
      */
     public static <T> T await(Consumer<ResponseCallback<T>> request) throws IOException {
         return await(ANSWER_SECONDS, request);
     }
 
-    /** Makes a request; what comes of it completes the future, an error with a {@link RefusedException}. */
+    /** Makes a request and returns a future of its response. An error fails it with a {@link RefusedException}. */
     public static <T> CompletableFuture<T> ask(Consumer<ResponseCallback<T>> request) {
         CompletableFuture<T> answer = new CompletableFuture<>();
         request.accept(new ResponseCallback<>() {
@@ -65,7 +65,7 @@ public final class Answers {
         return answer;
     }
 
-    /** The same as {@link #await(Consumer)} for what may take longer. */
+    /** Makes a request and waits for its response like {@link #await(Consumer)}, but with the given timeout. */
     public static <T> T await(long seconds, Consumer<ResponseCallback<T>> request) throws IOException {
         CompletableFuture<T> answer = ask(request);
         try {

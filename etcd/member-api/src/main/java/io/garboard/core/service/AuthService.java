@@ -37,27 +37,24 @@ import io.garboard.etcd.rpc.AuthenticateRequest;
 import io.garboard.etcd.rpc.AuthenticateResponse;
 import org.jspecify.annotations.Nullable;
 
-/**
- * etcd's Auth service: who may do what. Passwords are hashed before anything is replicated. No method blocks; all may be
- * called from any thread.
- */
+/** etcd's Auth service. Passwords are hashed before they are replicated. Thread-safe; no method blocks. */
 public interface AuthService {
 
     /**
-     * Runs {@code next} once this member knows what the caller's token stands for, if that was given out by another member a
-     * moment ago; else at once.
+     * Runs {@code next} once this member has applied enough of the log to validate the caller's token. That is at once,
+     * unless another member has only just issued the token.
      */
     void awaitToken(RequestContext context, Runnable next);
 
-    /** Whether the name in a client's certificate is a user's now. */
+    /** Whether the common name in a client's certificate currently authenticates it as that etcd user. */
     boolean takesCertificates();
 
-    /** Whether authentication is on, as applied here; false if that is unknown. */
+    /** Whether authentication is enabled in this member's applied state; false if that is unknown. */
     default boolean isEnabled() {
         return false;
     }
 
-    /** Why a caller may not do what only root may; null if it may. For what a server offers beside etcd's methods. */
+    /** Returns the error for a caller that lacks root's permissions, or null. Guards methods that etcd lacks. */
     @Nullable
     EtcdError refusesAdministration(RequestContext context);
 
@@ -66,11 +63,10 @@ public interface AuthService {
         return "";
     }
 
-    /** Gives out a token for a name and its password. */
     void authenticate(
             RequestContext context, AuthenticateRequest request, ResponseCallback<AuthenticateResponse> callback);
 
-    /** For everybody, also without a user, but not with a token that is none. */
+    /** Reports whether authentication is on. Anonymous callers may ask, but an invalid token is rejected. */
     void status(RequestContext context, AuthStatusRequest request, ResponseCallback<AuthStatusResponse> callback);
 
     void enable(RequestContext context, AuthEnableRequest request, ResponseCallback<AuthEnableResponse> callback);
@@ -79,7 +75,7 @@ public interface AuthService {
 
     void userAdd(RequestContext context, AuthUserAddRequest request, ResponseCallback<AuthUserAddResponse> callback);
 
-    /** Users may ask for their own roles. */
+    /** Returns a user's roles. Users other than root may look up themselves. */
     void userGet(RequestContext context, AuthUserGetRequest request, ResponseCallback<AuthUserGetResponse> callback);
 
     void userList(RequestContext context, AuthUserListRequest request, ResponseCallback<AuthUserListResponse> callback);
@@ -104,7 +100,7 @@ public interface AuthService {
 
     void roleAdd(RequestContext context, AuthRoleAddRequest request, ResponseCallback<AuthRoleAddResponse> callback);
 
-    /** Users may ask for the roles that they have. */
+    /** Returns a role's permissions. Users other than root may look up the roles that they have. */
     void roleGet(RequestContext context, AuthRoleGetRequest request, ResponseCallback<AuthRoleGetResponse> callback);
 
     void roleList(RequestContext context, AuthRoleListRequest request, ResponseCallback<AuthRoleListResponse> callback);

@@ -4,40 +4,41 @@ import io.garboard.core.command.BackupLineage;
 import io.garboard.core.command.BackupMark;
 import io.garboard.etcd.rpc.HashKVResponse;
 
-/** What a backup of this member needs. Any thread; no method blocks. */
+/** The operations that automatic backups need from a member. Thread-safe; no method blocks. */
 public interface BackupService {
 
-    /**
-     * Asks for the revision of this member, once everything is applied that was acknowledged by any before this call.
-     */
+    /** Reads the revision linearizably, so it includes every write that any member acknowledged before this call. */
     void revision(ResponseCallback<Long> callback);
 
     /**
-     * Whether this member is the one that saves, of all that could: the one of a name, as long as it keeps up with the
-     * cluster, and otherwise the leader. For a moment, two may take themselves for it.
+     * Whether this member should write the backups. The named member does while it keeps up with the cluster, and
+     * otherwise the leader does. Two members may briefly both return true.
      *
-     * @param name empty for the leader
+     * @param name the name of the preferred member; empty for the leader
      */
     boolean isChosen(String name);
 
-    /** Whether all members run a release that knows {@link #mark}. */
+    /** Whether all members run a release that supports {@link #mark}. */
     boolean canMark();
 
-    /** Replicates a mark. It took effect if its timeline is the last of the returned lineage. */
+    /**
+     * Records the start of a backup timeline, or one of its files, in the replicated state. The mark took effect if its
+     * timeline is the last one in the returned lineage.
+     */
     void mark(BackupMark mark, ResponseCallback<BackupLineage> callback);
 
     /**
-     * The state as of now, in etcd's file format, with only those rows of the key space that came after a revision;
-     * everything else is there as a whole. It fails with COMPACTED if rows after that revision may be gone.
+     * Streams a snapshot in etcd's file format that has only the key space rows after a revision, and all other state
+     * in full. Fails with COMPACTED if rows after that revision may be gone.
      *
      * @param revision 0 for all rows
-     * @param onReady called when there is something to poll; any thread
+     * @param onReady called on any thread when there is something to poll
      */
     SnapshotStream changesAfter(long revision, Runnable onReady);
 
     /**
-     * As {@link MaintenanceService#hashKv}, at the current revision, but for what a compaction is about to delete: that never
-     * counts here, so that a copy of the state has the same hash.
+     * Hashes the key space at the current revision like {@link MaintenanceService#hashKv}, but always excludes the rows
+     * that a compaction is about to delete, so that a copy of the state has the same hash.
      */
     void hashKv(ResponseCallback<HashKVResponse> callback);
 }

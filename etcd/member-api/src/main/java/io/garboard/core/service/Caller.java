@@ -3,21 +3,21 @@ package io.garboard.core.service;
 import java.util.Set;
 
 /**
- * Who makes a request.
+ * The client that makes a request.
  *
  * @param name the common name of a verified certificate; empty if there is none
- * @param address where the connection comes from, for the log
- * @param roles what the caller may do beyond what everyone may
+ * @param address the connection's remote address, for the log
+ * @param roles the caller's special privileges
  */
 public record Caller(String name, String address, Set<Role> roles) {
 
-    /** What one must be let do by name. */
+    /** A privilege that the configuration grants to certificates by their common name. */
     public enum Role {
-        /** Sees and changes the keyring. */
+        /** May inspect and change the keyring. */
         KEYRING_ADMINISTRATOR
     }
 
-    /** The member itself. */
+    /** The caller of the member's own internal requests. */
     static final Caller MEMBER = new Caller("", "", Set.of());
 
     public Caller {

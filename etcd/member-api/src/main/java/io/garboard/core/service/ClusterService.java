@@ -16,14 +16,13 @@ public interface ClusterService {
 
     void memberList(RequestContext context, MemberListRequest request, ResponseCallback<MemberListResponse> callback);
 
-    /** Adds a voter, or a learner. Its id is new, also if its addresses were used before. */
+    /** Adds a voter or a learner. The member gets a new id, even if its URLs were used before. */
     void memberAdd(RequestContext context, MemberAddRequest request, ResponseCallback<MemberAddResponse> callback);
 
-    /** Removes a member for good. */
+    /** Removes a member permanently. */
     void memberRemove(
             RequestContext context, MemberRemoveRequest request, ResponseCallback<MemberRemoveResponse> callback);
 
-    /** Changes where other members reach a member. */
     void memberUpdate(
             RequestContext context, MemberUpdateRequest request, ResponseCallback<MemberUpdateResponse> callback);
 

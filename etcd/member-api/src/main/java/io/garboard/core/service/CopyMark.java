@@ -3,9 +3,9 @@ package io.garboard.core.service;
 import com.google.protobuf.ByteString;
 
 /**
- * A key that a cluster has while it is kept equal to another one, which it is a copy of: no lease ends there by itself, since
- * the other one decides. Its value names the original, which has the key too and goes on as ever. Deleting it makes the copy a
- * cluster like any other, with the full time for each lease.
+ * The key that marks a cluster as a live copy of another one during a migration. Leases do not expire in the copy,
+ * since the original decides when they end. The value is the original's cluster id; the original has the key too, and
+ * is unaffected by it. Deleting the key makes the copy an ordinary cluster, and gives each lease its full TTL.
  */
 public final class CopyMark {
 
@@ -13,7 +13,7 @@ public final class CopyMark {
 
     private CopyMark() {}
 
-    /** The value that names a cluster as the original. */
+    /** Returns the marker key's value that names the given cluster as the original. */
     public static ByteString valueOf(long clusterId) {
         return ByteString.copyFromUtf8(Long.toHexString(clusterId));
     }

@@ -2,14 +2,14 @@ package io.garboard.core.service;
 
 import org.jspecify.annotations.Nullable;
 
-/** What a request says of who makes it, beside its {@link Caller}. Looked at only where authentication is on. Any thread. */
+/** The auth token of a request, in addition to its {@link Caller}. Used only if authentication is on. Thread-safe. */
 @FunctionalInterface
 public interface Credentials {
 
-    /** Of a request that says nothing. */
+    /** The credentials of a request without a token. */
     Credentials NONE = () -> null;
 
-    /** As etcd's clients send it; null if there is none. */
+    /** Returns the auth token as the client sent it, or null if there is none. */
     @Nullable
     String token();
 }

@@ -13,92 +13,90 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the core does for whoever encrypts values above it: keeps the replicated state of encryption, shows rows as they are
- * stored, and replaces them. Any thread; only {@link #scan} blocks.
+ * The operations that the encryption layer needs from the store: keeping the replicated encryption state, and scanning
+ * and replacing stored rows. Thread-safe; only {@link #scan} blocks.
  */
 public interface EncryptionService {
 
-    /** The state as of what this member has applied; version 0 if encryption was never on. */
+    /** Returns the state that this member has applied. Its version is 0 if encryption was never on. */
     EncryptionState state();
 
-    /** {@code listener} hears of each state from now on, on a loop of the core: it must not block. */
+    /** Registers a listener for each new state. It runs on one of the member's loops, and must not block. */
     void listen(Consumer<EncryptionState> listener);
 
-    /** Changes the state through the log, on every member. ENCRYPTION_CHANGED if it was made from an outdated one. */
+    /** Replicates a state change. Fails with ENCRYPTION_CHANGED if the change is based on an outdated state. */
     void change(EncryptionChange change, ResponseCallback<EncryptionState> callback);
 
-    /**
-     * Takes the re-encryption under way one step further, on every member. ENCRYPTION_CHANGED if it is not the next one.
-     */
+    /** Replicates one step of the running re-encryption. Fails with ENCRYPTION_CHANGED unless it is the next step. */
     void rewrite(RewriteRows step, ResponseCallback<EncryptionState> callback);
 
     /**
-     * Reads stored rows in the order of their revisions; tombstones are left out.
+     * Reads stored rows in revision order, skipping tombstones.
      *
-     * @param from key of the key table; empty: the first
-     * @param rowsMax how many to look at, at most
-     * @return where to go on; beyond {@code endRevision} if there are no more
-     * @throws IOException if the engine failed
+     * @param from the revision key to start at; empty for the first row
+     * @param rowsMax the maximum number of rows to examine
+     * @return the revision key to continue from, which is beyond {@code endRevision} if no rows remain
+     * @throws IOException if the backend failed
      */
     byte[] scan(byte[] from, long endRevision, int rowsMax, RowVisitor visitor) throws IOException;
 
-    /** What hashes of the key space hash in place of the stored rows, from now on. */
+    /** Sets the decryptor that is applied to each stored row before it enters a key space hash. */
     void plainRows(RowDecryptor plainRows);
 
-    /** Whether members erase replaced values and keys from their files, and say so in their answers. */
+    /** Whether members erase replaced plaintext and keys from their files, and report that to {@link #ask}. */
     default boolean purges() {
         return false;
     }
 
-    /** Whether this member leads, as far as it knows. */
+    /** Whether this member is the leader, as far as it knows. */
     boolean isLeader();
 
     /**
-     * Whether the first prefixes that are ever configured are encrypted at once, whatever others are configured with, and
-     * nothing is put below them until that is possible. If not, everybody goes on in clear until all are configured alike.
+     * Whether the first prefixes ever configured take effect at once, regardless of other members' settings. Puts under
+     * them then cannot succeed until a keyring exists. If false, all members write plaintext until their settings
+     * agree.
      */
     default boolean encryptsAtOnce() {
         return true;
     }
 
     /**
-     * What this member tells others of its keys and settings, from now on; the core adds what it knows itself. Never
-     * blocks.
+     * Sets the supplier of this member's keys and settings for responses to {@link #ask}. The store adds its own
+     * fields. The supplier must not block.
      */
     void describe(Supplier<PeerEncryptionResponse> own);
 
     /**
-     * Asks every member, this one included, for its part in encryption. A member that cannot be reached, or does not know
-     * the question, is in the list without an answer.
+     * Polls every member, including this one, for its encryption status. A member that is unreachable, or too old to
+     * support the request, is listed with a null response.
      *
-     * @param done called once, on any thread, within some seconds; must not block
+     * @param done called once, on any thread, within a few seconds; must not block
      */
     void ask(Consumer<List<MemberAnswer>> done);
 
     /**
-     * A member of the cluster and its part in encryption.
+     * One member's result in a poll of the encryption status.
      *
-     * @param self whether it is the member that asked
-     * @param answer null if it gave none: it is not reached, or of a version that does not know the question
+     * @param self whether this is the member that polled
+     * @param answer null if the member is unreachable, or too old to support the request
      */
     record MemberAnswer(
             ClusterMember member, boolean self, @Nullable PeerEncryptionResponse answer) {
 
-        /** What people call it. */
+        /** Returns the member's name, or its hexadecimal id if it has no name yet. */
         public String name() {
             return member.name().isEmpty() ? Long.toHexString(member.id()) : member.name();
         }
     }
 
-    /** Takes one row. */
     interface RowVisitor {
 
         /**
-         * Looks at a row, neither array of which may be changed.
+         * Visits one row. Neither array may be modified.
          *
-         * @param rowKey of the key table
+         * @param rowKey the row's revision key in the key table
          * @param row an encoded {@code mvccpb.KeyValue}
-         * @return whether to go on; if not, this row was taken
+         * @return whether to continue; this row counts as visited either way
          */
         boolean visit(byte[] rowKey, byte[] row);
     }

@@ -3,18 +3,19 @@ package io.garboard.core.service;
 import java.util.Map;
 
 /**
- * What a key stands for; see {@link KubernetesPrefixes#parse}. An API server stores objects under
+ * A key parsed by {@link KubernetesPrefixes#parse}. An API server stores objects under
  * {@code PREFIX/RESOURCE/NAMESPACE/NAME} and custom resources under {@code PREFIX/GROUP/RESOURCE/NAMESPACE/NAME}.
  *
- * @param controlPlane the API server's {@code --etcd-prefix}, such as {@code /registry}; empty for a key outside Kubernetes
- * @param resource as kubectl names it, with its group if the key has one: {@code pods}, {@code certificates.cert-manager.io};
- *     the first segment of a key outside Kubernetes
+ * @param controlPlane the API server's {@code --etcd-prefix}, such as {@code /registry}; empty for a key outside
+ *     Kubernetes
+ * @param resource as kubectl names it, with its group if the key has one: {@code pods},
+ *     {@code certificates.cert-manager.io}; the first segment of a key outside Kubernetes
  * @param namespace empty if there is none
- * @param name the rest
+ * @param name the rest of the key
  */
 public record KubernetesKey(String controlPlane, String resource, String namespace, String name) {
 
-    /** Keys are older than some names. */
+    /** Maps the legacy resource names that Kubernetes still uses in keys to the names that kubectl uses. */
     private static final Map<String, String> RENAMED = Map.of(
             "minions", "nodes",
             "controllers", "replicationcontrollers",
@@ -44,7 +45,7 @@ public record KubernetesKey(String controlPlane, String resource, String namespa
                 : new KubernetesKey(controlPlane, resource, firstOf(rest), name);
     }
 
-    /** Whether the resource at the start of this path takes two segments. */
+    /** Whether the path's resource name has two segments, as in {@code GROUP/RESOURCE} or {@code services/specs}. */
     static boolean hasTwoSegments(String path) {
         String first = firstOf(path);
         return first.contains(".") || first.equals("services");
@@ -64,7 +65,7 @@ public record KubernetesKey(String controlPlane, String resource, String namespa
         return !controlPlane.isEmpty();
     }
 
-    /** Whether its values must not be shown. Also true for the Secrets of a control plane that no setting names. */
+    /** Whether the key is a Secret's, whose value must not be shown. Also true outside the configured prefixes. */
     public boolean isSecret() {
         return ("/" + resource + "/" + namespace + "/" + name).contains("/secrets/");
     }

@@ -6,13 +6,13 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Where control planes keep their keys: the {@code --kubernetes-prefix} setting. Immutable. */
+/** The key prefixes of Kubernetes control planes, from the {@code --kubernetes-prefix} setting. Immutable. */
 public final class KubernetesPrefixes {
 
-    /** kube-apiserver puts it, outside its prefix, before each compaction. */
+    /** The key that kube-apiserver writes, outside its prefix, before each compaction. */
     public static final ByteString COMPACTION_KEY = ByteString.copyFromUtf8("compact_rev_key");
 
-    /** kube-apiserver's default. */
+    /** kube-apiserver's default {@code --etcd-prefix}. */
     public static final String REGISTRY = "/registry";
 
     public static final KubernetesPrefixes DEFAULT = of(List.of(REGISTRY));
@@ -27,7 +27,7 @@ public final class KubernetesPrefixes {
         this.matcher = KeyPrefixes.of(prefixes.stream().map(KeyPrefixes::parse).toList());
     }
 
-    /** Adds the slashes that a prefix lacks, as kube-apiserver does. A {@code *} that ends a segment is a wildcard. */
+    /** Creates a set, adding missing slashes as kube-apiserver does. A {@code *} ending a segment is a wildcard. */
     public static KubernetesPrefixes of(List<String> etcdPrefixes) {
         return new KubernetesPrefixes(etcdPrefixes.stream()
                 .map(prefix -> ("/" + prefix + "/").replaceAll("/+", "/"))
@@ -35,22 +35,22 @@ public final class KubernetesPrefixes {
                 .toList());
     }
 
-    /** These and some more. */
+    /** Returns a set of these prefixes and the given ones. */
     public KubernetesPrefixes and(String... etcdPrefixes) {
         return of(Stream.concat(prefixes.stream(), Stream.of(etcdPrefixes)).toList());
     }
 
-    /** For naming resources, where the prefixes of other distributions need no setting. */
+    /** Returns these prefixes plus OpenShift's, so that its resources can be named without configuration. */
     public KubernetesPrefixes andWellKnown() {
         return and("/kubernetes.io", "/openshift.io");
     }
 
-    /** Each with a trailing slash. */
+    /** Returns the prefixes, each with a trailing slash. */
     public List<String> prefixes() {
         return prefixes;
     }
 
-    /** Each prefix up to its first wildcard. */
+    /** Returns each prefix up to its first wildcard. */
     public List<ByteString> literalParts() {
         return prefixes.stream()
                 .map(prefix -> KeyPrefixes.literalPart(KeyPrefixes.parse(prefix)))
@@ -58,7 +58,7 @@ public final class KubernetesPrefixes {
                 .toList();
     }
 
-    /** Where Secrets are. */
+    /** Returns the prefix under which each control plane stores its Secrets. */
     public List<String> secretPrefixes() {
         return prefixes.stream().map(prefix -> prefix + "secrets/").toList();
     }
@@ -67,7 +67,7 @@ public final class KubernetesPrefixes {
         return matcher.match(key);
     }
 
-    /** Takes any key; bytes that are not UTF-8 are replaced. The longest matching prefix applies. */
+    /** Parses any key, using the longest matching prefix. Bytes that are not valid UTF-8 are replaced. */
     public KubernetesKey parse(ByteString key) {
         int length = matcher.longestMatch(key);
         return length < 0
@@ -77,17 +77,17 @@ public final class KubernetesPrefixes {
                         key.substring(length).toStringUtf8());
     }
 
-    /** What the keys under a prefix stand for, without a name. The prefix ends with a slash, or is empty. */
+    /** Parses a key prefix, which must end with a slash or be empty. The result has no object name. */
     public KubernetesKey parseDirectory(ByteString prefix) {
         KubernetesKey any = parse(prefix.concat(ANY_NAME));
-        // Above the resources, the placeholder is taken for one.
+        // If the prefix ends before the resource, the placeholder name is parsed as the resource, so drop it.
         return new KubernetesKey(
                 any.controlPlane(), any.resource().indexOf(0) < 0 ? any.resource() : "", any.namespace(), "");
     }
 
     /**
-     * The prefix that all keys of the same resource share. It is the key itself if nothing follows the resource, and the first
-     * byte of a key without a slash.
+     * Returns the prefix that all keys of the key's resource share. That is the key itself if nothing follows the
+     * resource, and the key's first byte if it has no slash.
      */
     public ByteString resourcePrefix(ByteString key) {
         String text = key.toString(StandardCharsets.ISO_8859_1);

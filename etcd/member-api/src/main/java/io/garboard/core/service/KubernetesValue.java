@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/** Facts about a value that an API server stored as protobuf, JSON or CBOR. An encrypted value has none of them. */
+/** Inspects a value that an API server stored as protobuf, JSON or CBOR. All tests are false for encrypted values. */
 public final class KubernetesValue {
 
     private static final ByteString PROTOBUF = ByteString.copyFromUtf8("k8s\0");
@@ -15,14 +15,14 @@ public final class KubernetesValue {
     private static final ByteString JSON_SECRET = ByteString.copyFromUtf8("{\"kind\":\"Secret\",\"apiVersion\":\"v1\"");
     private static final ByteString CBOR = ByteString.copyFrom(new byte[] {(byte) 0xd9, (byte) 0xd9, (byte) 0xf7});
 
-    // Field numbers in runtime.Unknown, in every object, and in ObjectMeta.
+    // The protobuf field numbers of runtime.Unknown.raw, an object's metadata, and ObjectMeta.deletionTimestamp.
     private static final int RAW = 2;
     private static final int METADATA = 1;
     private static final int DELETION_TIMESTAMP = 9;
 
     private KubernetesValue() {}
 
-    /** Whether it is a Secret in clear. */
+    /** Whether the value is an unencrypted Secret. */
     public static boolean isSecret(ByteString value) {
         return value.startsWith(PROTOBUF_SECRET)
                 || value.startsWith(JSON_SECRET)
@@ -41,7 +41,7 @@ public final class KubernetesValue {
         return value.toString(StandardCharsets.ISO_8859_1).contains(text);
     }
 
-    /** Null if the message is null or malformed, or lacks the field. */
+    /** Returns a length-delimited protobuf field, or null if the message is null or malformed, or lacks it. */
     private static @Nullable ByteString field(@Nullable ByteString message, int number) {
         if (message == null) {
             return null;

@@ -14,18 +14,18 @@ import io.garboard.etcd.wire.RangeResponse;
 import io.garboard.etcd.wire.TxnResponse;
 
 /**
- * etcd's KV service. Requests have passed the proxy's checks of their form (keys given, operations counted, sizes);
- * everything that depends on the state is checked here. No method blocks; all may be called from any thread.
+ * etcd's KV service. The API layer has already validated each request's form (required keys, operation counts, sizes);
+ * this service checks everything that depends on the state. Thread-safe; no method blocks.
  */
 public interface KvService {
 
-    /** Reads. Linearizable unless {@code request.getSerializable()}. */
+    /** Reads a range, linearizably unless {@code request.getSerializable()}. */
     void range(RequestContext context, RangeRequest request, ResponseCallback<RangeResponse> callback);
 
     /**
-     * The same for an answer that may be long: rows that go out as they are stored are put into {@code buffer}, from the
-     * thread that reads and before the callback is called. What the buffer holds and then the response, encoded one behind
-     * the other, are one message on the wire: the answer.
+     * Reads a range whose response may be large. Rows that need no further processing may be written to {@code buffer}
+     * instead of the response, on the reading thread and before the callback runs. The complete message on the wire is
+     * the buffer's content followed by the encoded response.
      */
     default void range(
             RequestContext context,
@@ -35,17 +35,17 @@ public interface KvService {
         range(context, request, callback);
     }
 
-    /** Whether each page of a range costs a walk to the range's end, as in etcd. */
+    /** Whether each page of a range scans to the range's end to count its keys, as in etcd. */
     default boolean countsByScanning() {
         return false;
     }
 
-    /** Whether reading it page by page gives the same rows. */
+    /** Whether reading the range page by page returns the same rows as one request. */
     static boolean isPageable(RangeRequest range) {
         return hasNaturalOrder(range) && range.getSortTarget() == RangeRequest.SortTarget.KEY && !hasFilters(range);
     }
 
-    /** Whether it asks for no order, or for that of the keys. */
+    /** Whether the request has no sort order, or sorts by ascending key. */
     static boolean hasNaturalOrder(RangeRequest range) {
         return range.getSortOrder() == RangeRequest.SortOrder.NONE
                 || (range.getSortOrder() == RangeRequest.SortOrder.ASCEND
@@ -64,7 +64,7 @@ public interface KvService {
     void deleteRange(
             RequestContext context, DeleteRangeRequest request, ResponseCallback<DeleteRangeResponse> callback);
 
-    /** A transaction that only reads does not go through the log. */
+    /** Executes a transaction. A read-only transaction does not go through the Raft log. */
     void txn(RequestContext context, TxnRequest request, ResponseCallback<TxnResponse> callback);
 
     /** Whether a transaction consists of ranges only, in both branches. A nested transaction counts as a write. */
@@ -73,6 +73,9 @@ public interface KvService {
                 && request.getFailureList().stream().allMatch(RequestOp::hasRequestRange);
     }
 
-    /** Calls back once history is gone logically, or, if {@code physical}, once its rows are deleted and committed. */
+    /**
+     * Compacts the history. Completes once reads see the compaction or, if the request is {@code physical}, once the
+     * rows are deleted and the backend has committed that.
+     */
     void compact(RequestContext context, CompactionRequest request, ResponseCallback<CompactionResponse> callback);
 }

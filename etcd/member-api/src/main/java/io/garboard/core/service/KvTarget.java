@@ -10,15 +10,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a KV request is about, for metrics, the log and {@code garboard top}.
+ * The operation and key prefix of a KV request, for metrics, the log and {@code garboard top}.
  *
  * @param operation get, list, count, put, delete, txn-read or txn-write
- * @param directory the longest prefix up to a slash that all its keys share
+ * @param directory the longest prefix, ending in a slash, that all the request's keys share
  */
 public record KvTarget(String operation, ByteString directory) {
     private static final int DIRECTORY_BYTES_MAX = 512;
 
-    /** Null for any other message. */
+    /** Returns the target of a range, put, delete or txn request, or null for any other message. */
     public static @Nullable KvTarget of(Object request) {
         if (request instanceof RangeRequest range) {
             return new KvTarget(
@@ -34,7 +34,7 @@ public record KvTarget(String operation, ByteString directory) {
         return null;
     }
 
-    /** Goes by the first key, since an API server's transactions are about one object. */
+    /** Returns the directory of the transaction's first key, since an API server's transactions touch one object. */
     private static ByteString directory(TxnRequest txn) {
         if (txn.getCompareCount() > 0) {
             return directory(txn.getCompare(0).getKey(), txn.getCompare(0).getRangeEnd());
@@ -67,7 +67,7 @@ public record KvTarget(String operation, ByteString directory) {
         while (length > 0 && key.byteAt(length - 1) != '/') {
             length--;
         }
-        // A copy, so that it does not keep a large request in memory.
+        // Copy the bytes, because a substring would keep a large request in memory.
         return ByteString.copyFrom(key.substring(0, length).asReadOnlyByteBuffer());
     }
 }

@@ -18,11 +18,11 @@ public interface LeaseService {
 
     void revoke(RequestContext context, LeaseRevokeRequest request, ResponseCallback<LeaseRevokeResponse> callback);
 
-    /** Renews; an unknown lease is answered with a TTL of 0, not with an error. */
+    /** Renews a lease. For an unknown lease the response has a TTL of 0, instead of an error. */
     void keepAlive(
             RequestContext context, LeaseKeepAliveRequest request, ResponseCallback<LeaseKeepAliveResponse> callback);
 
-    /** An unknown lease is answered with a TTL of -1, not with an error. */
+    /** Reports a lease's remaining time. For an unknown lease the response has a TTL of -1, instead of an error. */
     void timeToLive(
             RequestContext context, LeaseTimeToLiveRequest request, ResponseCallback<LeaseTimeToLiveResponse> callback);
 

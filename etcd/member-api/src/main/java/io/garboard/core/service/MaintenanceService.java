@@ -24,8 +24,8 @@ public interface MaintenanceService {
     void status(RequestContext context, StatusRequest request, ResponseCallback<StatusResponse> callback);
 
     /**
-     * What each member says of itself, by its id: {@link #status} of all that answer in time. None of etcd's methods; a
-     * member without others answers for itself.
+     * Collects the {@link #status} of every member that responds in time, by member id. This is not an etcd method. The
+     * default implementation reports only this member.
      */
     default void statusOfAll(RequestContext context, ResponseCallback<Map<Long, StatusResponse>> callback) {
         status(
@@ -34,23 +34,23 @@ public interface MaintenanceService {
                 callback.map(own -> Map.of(own.getHeader().getMemberId(), own)));
     }
 
-    /** Gives space back to the file system while everything else goes on; calls back when there is no more to give. */
+    /** Returns free space to the file system without blocking other requests. Completes when no more can be freed. */
     void defragment(RequestContext context, DefragmentRequest request, ResponseCallback<DefragmentResponse> callback);
 
-    /** A hash over every table. */
+    /** Computes a hash over all backend tables. */
     void hash(RequestContext context, HashRequest request, ResponseCallback<HashResponse> callback);
 
-    /** etcd's hash over the key space, equal to etcd's bit for bit. */
+    /** Computes the hash of the key space, which equals etcd's bit for bit. */
     void hashKv(RequestContext context, HashKVRequest request, ResponseCallback<HashKVResponse> callback);
 
     /**
-     * The state as of now, in etcd's file format, to be saved by a client.
+     * Streams a snapshot of the current state in etcd's file format, for a client to save.
      *
-     * @param onReady called when there is something to poll; any thread
+     * @param onReady called on any thread when there is something to poll
      */
     SnapshotStream snapshot(RequestContext context, Runnable onReady);
 
-    /** Hands the leadership over, if this member has it. */
+    /** Transfers the leadership, if this member is the leader. */
     void moveLeader(RequestContext context, MoveLeaderRequest request, ResponseCallback<MoveLeaderResponse> callback);
 
     void downgrade(RequestContext context, DowngradeRequest request, ResponseCallback<DowngradeResponse> callback);

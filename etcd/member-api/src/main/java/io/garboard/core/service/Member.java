@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** One running member, as the proxy sees it. All methods may be called from any thread and none blocks. */
+/** One running member, as the client API layer sees it. Thread-safe; no method blocks. */
 public interface Member {
 
     KvService kv();
@@ -26,47 +26,50 @@ public interface Member {
 
     MemberMetrics metrics();
 
-    /** Whether a leader is known: streams that ask for one ({@code hasleader}) are refused and ended without it. */
+    /** Whether a leader is known. Without one, streams with the {@code hasleader} header are refused or ended. */
     boolean hasLeader();
 
-    /** Why another member should serve writes and linearizable reads; empty if there is no reason, or no other voter. */
+    /**
+     * Returns why clients should use another member for writes and linearizable reads. Empty if there is no such
+     * reason, or no other voter.
+     */
     default String unavailability() {
         return "";
     }
 
-    /** Whether a stall of its own may keep this member from events that the others have. Not if all disks stall together. */
+    /** Whether a local stall may keep this member from applying what others commit. False if all disks stall. */
     default boolean fallsBehind() {
         return false;
     }
 
-    /** The account that connections are charged to. Ask once: a member without data of its own makes a new one. */
+    /** Returns the heap budget that connections are charged to. Call once: the default creates a new budget. */
     default HeapBudget heap() {
         return new HeapBudget(Runtime.getRuntime().maxMemory());
     }
 
     boolean isLearner();
 
-    /** What the members have agreed on, {@code "3.7.0"}; empty until the first leader has decided. */
+    /** Returns the agreed cluster version, such as {@code "3.7.0"}; empty until the first leader has set it. */
     String clusterVersion();
 
-    /** Asks each member about itself. {@code done} takes the answers that come in time, by member id, on any thread. */
+    /** Polls all members. {@code done} receives the reports that arrive in time, by member id, on any thread. */
     default void reportOfAll(Consumer<Map<Long, MemberReport>> done) {
         done.accept(Map.of());
     }
 
-    /** Sets what this member's reports say about its health. The member does not interpret it. */
+    /** Sets the health data to include in this member's {@link MemberReport}. The member does not interpret it. */
     default void publishHealth(ByteString health) {}
 
     /** The alarms that are raised now, anywhere in the cluster. */
     List<AlarmMember> alarms();
 
     /**
-     * Which of etcd's errors a write gets whose caller's time is over while it is on its way through the log.
+     * Returns the etcd error for a proposed write that timed out before it was applied.
      *
-     * @param waitedNanos since it was made
+     * @param waitedNanos the time since the request was made
      */
     EtcdError timeoutCause(long waitedNanos);
 
-    /** A header as of now, for answers that touch no state. */
+    /** Returns a header with the current revision and term, for responses that do not read the store. */
     ResponseHeader header();
 }

@@ -1,8 +1,8 @@
 package io.garboard.core.service;
 
 /**
- * The figures of a member, under etcd's names and with etcd's types: some names that end in {@code _total} are gauges. What
- * etcd does not have begins with {@code garboard_}.
+ * A member's metrics, with etcd's names and types, so some names that end in {@code _total} are gauges. Metrics that
+ * etcd does not have begin with {@code garboard_}.
  */
 public enum MemberMetric {
     HAS_LEADER(Type.GAUGE, "etcd_server_has_leader", "Whether or not a leader exists."),
@@ -13,13 +13,12 @@ public enum MemberMetric {
     PROPOSALS_APPLIED(Type.GAUGE, "etcd_server_proposals_applied_total", "Consensus proposals applied."),
     PROPOSALS_PENDING(Type.GAUGE, "etcd_server_proposals_pending", "Proposals waiting to commit."),
     PROPOSALS_FAILED(Type.COUNTER, "etcd_server_proposals_failed_total", "Failed proposals seen."),
-    /** Heartbeats that were dropped because the line to a member did not work. */
+    /** Heartbeats that were dropped because the connection to a member did not work. */
     HEARTBEAT_SEND_FAILURES(
             Type.COUNTER, "etcd_server_heartbeat_send_failures_total", "Leader heartbeats that could not be sent."),
-    /** Promotions of learners that this member carried through as the leader. */
     LEARNER_PROMOTIONS_SUCCEEDED(
             Type.GAUGE, "etcd_server_learner_promote_successes", "Learners promoted while this member leads."),
-    /** Whether the leader's snapshot is on its way here, or is being built or installed. */
+    /** Whether a snapshot from the leader is being received, built or installed. */
     TAKES_SNAPSHOT(
             Type.GAUGE, "etcd_server_snapshot_apply_in_progress_total", "1 while the leader's snapshot is taken over."),
     SLOW_APPLIES(Type.COUNTER, "etcd_server_slow_apply_total", "Slow apply requests."),
@@ -27,11 +26,10 @@ public enum MemberMetric {
     READ_INDEXES_FAILED(Type.COUNTER, "etcd_server_read_indexes_failed_total", "Failed read indexes seen."),
     QUOTA_BYTES(Type.GAUGE, "etcd_server_quota_backend_bytes", "The storage quota in force."),
     CURRENT_REVISION(Type.GAUGE, "etcd_debugging_mvcc_current_revision", "The current revision."),
-    /** etcd's: -1 before the first compaction. */
+    /** The value is -1 before the first compaction, as in etcd. */
     COMPACT_REVISION(Type.GAUGE, "etcd_debugging_mvcc_compact_revision", "The last compaction's revision."),
     COMPACT_KEYS(Type.COUNTER, "etcd_debugging_mvcc_db_compaction_keys_total", "Rows compacted."),
     TOTAL_PUT_SIZE_BYTES(Type.GAUGE, "etcd_debugging_mvcc_total_put_size_in_bytes", "Bytes put."),
-    /** Keys alive now. */
     KEYS(Type.GAUGE, "etcd_debugging_mvcc_keys_total", "Keys alive."),
     PUTS(Type.COUNTER, "etcd_mvcc_put_total", "Puts seen by this member."),
     DELETES(Type.COUNTER, "etcd_mvcc_delete_total", "Deletes seen by this member."),
@@ -78,10 +76,8 @@ public enum MemberMetric {
     LOG_LACKS_ENTRIES(
             Type.GAUGE, "garboard_log_lacks_entries", "1 while entries that the disk has lost are not here again.");
 
-    /** How a figure may change. */
     public enum Type {
         GAUGE,
-        /** Never falls while the process lives. */
         COUNTER
     }
 
@@ -103,7 +99,6 @@ public enum MemberMetric {
         return etcdName;
     }
 
-    /** One line for people. */
     public String help() {
         return help;
     }

@@ -5,35 +5,35 @@ import io.garboard.core.disk.WalFsyncs;
 import java.util.List;
 import java.util.Map;
 
-/** What a member counts. Read at every scrape, from any thread; each value is a snapshot, cheap to take. */
+/** The values of a member's metrics. Read at every scrape, from any thread; each read is a cheap snapshot. */
 public interface MemberMetrics {
 
     long value(MemberMetric metric);
 
-    /** Whether it counts this at all. */
+    /** Whether this member provides the metric. */
     default boolean counts(MemberMetric metric) {
         return true;
     }
 
-    /** Promotions of learners that failed on this member as the leader, by etcd's reasons; only those that occurred. */
+    /** Returns how many learner promotions failed on this leader, for each of etcd's reasons that has occurred. */
     Map<String, Long> learnerPromotionsFailed();
 
-    /** Moves of the leadership that this member reported, by reason. The reasons never change. */
+    /** Returns how many leadership moves this member has reported, by reason. The set of reasons is fixed. */
     default Map<String, Long> leadershipMoves() {
         return Map.of();
     }
 
-    /** By id: true for the members, this one included, and false for those that were removed. */
+    /** Maps member ids to true for current members, including this one, and to false for removed ones. */
     default Map<Long, Boolean> knownPeers() {
         return Map.of();
     }
 
-    /** Empty while there is room. */
+    /** Returns the kinds of write that are being refused at a quota or the memory limit; empty if none are. */
     default List<WriteRefusal> refusals() {
         return List.of();
     }
 
-    /** One for each prefix quota in force. */
+    /** Returns the usage of each prefix quota that is in effect. */
     default List<PrefixUse> prefixUse() {
         return List.of();
     }
@@ -42,7 +42,7 @@ public interface MemberMetrics {
         return WriteOutcomes.NONE;
     }
 
-    /** By member id, for the connections that are down or have broken in the last moments. */
+    /** Returns the last error of each peer connection that is down or broke recently, by member id. */
     default Map<Long, LinkError> linkErrors() {
         return Map.of();
     }

@@ -1,10 +1,10 @@
 package io.garboard.core.service;
 
 /**
- * What a member runs, for operators. Either part is empty if the member's release does not report it.
+ * The software that a member runs. Either component is empty if the member's release does not report it.
  *
- * @param version Garboard's own, not that of etcd's API
- * @param engine the name of its storage engine
+ * @param version Garboard's version, not that of the etcd API
+ * @param engine the name of the member's backend
  */
 public record MemberSoftware(String version, String engine) {
 

@@ -8,7 +8,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member whose keys and events others see in another way; all else is its own.
+ * A {@link Member} decorator that replaces the KV and watch services, and delegates the other services.
  *
  * @param leases replaces the member's lease service; null keeps it
  */

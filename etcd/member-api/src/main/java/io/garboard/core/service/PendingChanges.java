@@ -1,20 +1,20 @@
 package io.garboard.core.service;
 
-/** The changes that the backups do not have yet, and that a compaction would take from them. */
+/** Lets a compaction wait until the backups have saved the changes that it would delete. */
 @FunctionalInterface
 public interface PendingChanges {
 
     enum State {
         /** Another member writes the backups. */
         NOT_WRITER,
-        /** They are only in the key space. */
+        /** The changes have yet to be read from the key space. */
         READING,
-        /** The next step is the backup store's. */
+        /** Saving is waiting for the backup store. */
         AWAITING_STORE,
-        /** They are stored, or waiting would not help. */
+        /** The changes are saved, or waiting would not help. */
         SETTLED
     }
 
-    /** Starts to save the changes up to a revision, unless that has begun, and returns how far it is. Any thread; never blocks. */
+    /** Starts saving the changes up to a revision if needed, and returns the progress. Thread-safe; never blocks. */
     State save(long revision);
 }

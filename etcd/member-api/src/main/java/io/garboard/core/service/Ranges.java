@@ -3,7 +3,7 @@ package io.garboard.core.service;
 import com.google.protobuf.ByteString;
 import java.io.IOException;
 
-/** Bounds that a client has to find before it asks for a range. */
+/** Computes key and revision bounds for range requests. */
 public final class Ranges {
 
     /** Tries a read at a revision. */
@@ -13,7 +13,7 @@ public final class Ranges {
 
     private Ranges() {}
 
-    /** The first key after all that have this prefix; {@code \0}, which means no end, if there is none. */
+    /** Returns the range end for a prefix: the first key after all that have it, or {@code \0} for no end. */
     public static ByteString prefixEnd(ByteString prefix) {
         byte[] end = prefix.toByteArray();
         for (int last = end.length - 1; last >= 0; last--) {
@@ -25,7 +25,7 @@ public final class Ranges {
         return ByteString.copyFrom(new byte[1]);
     }
 
-    /** The oldest revision that is not compacted, by binary search: etcd's API does not tell it. */
+    /** Finds the oldest uncompacted revision by binary search, because etcd's API does not report it. */
     public static long oldestRevision(long compacted, long readable, Probe probe) throws IOException {
         long low = compacted;
         long high = readable;

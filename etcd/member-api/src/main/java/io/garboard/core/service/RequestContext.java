@@ -3,15 +3,15 @@ package io.garboard.core.service;
 import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
 
 /**
- * What belongs to a request beside its message: who makes it, how long somebody waits for it, and what logs call it. Made
- * once, where the request comes in, and handed on as the first argument of every service.
+ * The metadata of a request: its caller, its timeout and its id for logging. Created once when the request arrives, and
+ * passed as the first argument of every service method.
  *
- * <p>Any thread. Invariant: either a write is put into the log or it has {@link #end ended} before; whichever comes first
- * wins.
+ * <p>Thread-safe. Invariant: a write is either proposed to the Raft log or {@link #end ended} without being proposed,
+ * whichever happens first.
  */
 public final class RequestContext {
 
-    /** What the member asks of itself: it waits as long as a request may take, and never gives up sooner. */
+    /** The context of the member's own requests. It has no deadline beyond the server's request timeout. */
     public static final RequestContext INTERNAL = new RequestContext(0, Caller.MEMBER, Long.MAX_VALUE);
 
     private static final int WAITING = 0;
@@ -31,10 +31,10 @@ public final class RequestContext {
     private volatile boolean joinsFragments;
 
     /**
-     * Begins a request.
+     * Creates the context of a new request.
      *
-     * @param id for the log; 0 for those of the member itself
-     * @param timeoutNanos how long from now on the caller waits; {@link Long#MAX_VALUE} if it did not say
+     * @param id identifies the request in log messages; 0 for internal requests
+     * @param timeoutNanos how long from now the caller waits; {@link Long#MAX_VALUE} if it set no deadline
      */
     public RequestContext(long id, Caller caller, long timeoutNanos, AnswerRoom room, Credentials credentials) {
         this.id = id;
@@ -44,12 +44,12 @@ public final class RequestContext {
         this.credentials = credentials;
     }
 
-    /** Begins a request of a caller whose answers wait nowhere. */
+    /** Creates a context without credentials and without backpressure on responses. */
     public RequestContext(long id, Caller caller, long timeoutNanos) {
         this(id, caller, timeoutNanos, AnswerRoom.UNLIMITED, Credentials.NONE);
     }
 
-    /** For what is still to be done in this caller's name when nobody waits for it any more: it is never given up. */
+    /** Returns a context with the same identity but no deadline, for work that must outlive this request. */
     public RequestContext detached() {
         return new RequestContext(id, caller, Long.MAX_VALUE, AnswerRoom.UNLIMITED, credentials);
     }
@@ -66,7 +66,7 @@ public final class RequestContext {
         return credentials;
     }
 
-    /** Whether the member itself asks: it may do everything. */
+    /** Whether this is the member's own request, which has all permissions. */
     public boolean isInternal() {
         return equals(INTERNAL);
     }
@@ -84,44 +84,44 @@ public final class RequestContext {
         joinsFragments = joins;
     }
 
-    /** Asked before anything is read for the answer. */
+    /** Returns the backpressure check that a read must pass before it builds its response. */
     public AnswerRoom room() {
         return room;
     }
 
-    /** The request's turn to go into the log has come; false if nobody waits for it any more, and it must not. */
+    /** Marks the request as proposed to the Raft log. Returns false if it has ended, and must not be proposed. */
     public boolean tryPropose() {
         return state == PROPOSED || STATE.compareAndSet(this, WAITING, PROPOSED);
     }
 
-    /** Whether it has gone into the log: whatever the caller is told, it may be done. */
+    /** Whether the request was proposed to the Raft log, and so may take effect even if the caller gets an error. */
     public boolean isProposed() {
         return state == PROPOSED || state == ENDED_AFTER_PROPOSAL;
     }
 
     /**
-     * The caller is gone, or does not wait any longer. Idempotent.
+     * Records that the caller has disconnected or stopped waiting. Idempotent.
      *
-     * @return whether the request has not gone into the log, and never will; otherwise its outcome is unknown
+     * @return true if the request was not proposed and never will be; otherwise its outcome is unknown
      */
     public boolean end() {
         int before = STATE.getAndUpdate(this, now -> now == WAITING || now == ENDED ? ENDED : ENDED_AFTER_PROPOSAL);
         return before == WAITING || before == ENDED;
     }
 
-    /** Whether nobody waits for an answer any more: what is only read for it need not be. */
+    /** Whether the caller has stopped waiting, so that reads for the response can be skipped. */
     public boolean isEnded() {
         return state >= ENDED;
     }
 
-    /** Notes that consensus is reached, and that the request is now read or applied. */
+    /** Records the time at which the request finished waiting for consensus, and began to be read or applied. */
     public void executing(long nowNanos) {
         if (executingNanos == 0) {
             executingNanos = nowNanos;
         }
     }
 
-    /** The time of the first {@link #executing}; 0 before it. */
+    /** Returns the time passed to the first call of {@link #executing}, or 0 before that call. */
     public long executingNanos() {
         return executingNanos;
     }

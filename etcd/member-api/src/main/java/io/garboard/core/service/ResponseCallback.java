@@ -6,10 +6,10 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Takes the one outcome of a request: exactly one of the two methods is called, exactly once.
+ * Receives the outcome of a request: either {@code succeed} or {@code fail} is called, exactly once.
  *
- * <p>Called from any thread: a loop of the core (most often the apply loop), a read thread, or the caller's own before
- * the request method returns. It must not block and must not throw.
+ * <p>The call may come from any thread: one of the member's loops (most often the apply loop), a read thread, or the
+ * caller's own before the request method returns. The callback must not block or throw.
  *
  * @param <T> the response message, complete with its header
  */
@@ -20,17 +20,14 @@ public interface ResponseCallback<T> {
     void fail(EtcdError error);
 
     /**
-     * Runs a task, which then calls one of the others, where responses are encoded: what a response still needs to have
-     * done to it costs none of the core's loops its time.
+     * Runs a task on the thread that encodes responses, so that post-processing such as decryption does not delay the
+     * member's loops. The task must then complete this callback.
      */
     default void execute(Runnable task) {
         task.run();
     }
 
-    /**
-     * Fails with a text of Garboard's own, which the client gets if the callback's owner can pass it on; otherwise it gets
-     * the error.
-     */
+    /** Fails the request with a custom message. A callback that cannot relay it uses the error's standard text. */
     default void fail(EtcdError error, String text) {
         fail(error);
     }
@@ -45,12 +42,15 @@ public interface ResponseCallback<T> {
         }
     }
 
-    /** Takes outcomes of another type, and passes them on as {@code form} makes them. */
+    /** Returns a callback that converts its response with {@code form}, and forwards the outcome to this one. */
     default <S> ResponseCallback<S> map(Function<? super S, ? extends T> form) {
         return then(response -> succeed(form.apply(response)));
     }
 
-    /** Gives a success of another request to {@code next}, which sees to this one's outcome; a failure is this one's too. */
+    /**
+     * Returns a callback for a preceding request. Its response goes to {@code next}, which must complete this callback.
+     * Its failure fails this callback directly.
+     */
     default <S> ResponseCallback<S> then(Consumer<? super S> next) {
         ResponseCallback<T> target = this;
         return new ResponseCallback<>() {
@@ -76,7 +76,7 @@ public interface ResponseCallback<T> {
         };
     }
 
-    /** For requests whose outcome shows in the state, and which are made again if it does not. */
+    /** Returns a callback that discards the outcome, for callers that observe the state and retry if needed. */
     static <T> ResponseCallback<T> ignore() {
         return new ResponseCallback<>() {
             @Override

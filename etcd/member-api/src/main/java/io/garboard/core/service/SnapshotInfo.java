@@ -5,9 +5,10 @@ import io.garboard.core.command.BackupLineage;
 import io.garboard.core.command.EncryptionState;
 
 /**
- * What a snapshot holds besides revisions.
+ * The metadata of a snapshot.
  *
- * @param index of the last log entry that it includes
- * @param digest of the state that changes without a revision: users, leases, alarms, compaction, keyring and the like
+ * @param index the index of the last Raft entry that the snapshot includes
+ * @param digest a digest of the state that changes without a revision, such as users, leases, alarms, compaction and
+ *     keyring
  */
 public record SnapshotInfo(long index, ByteString digest, EncryptionState encryption, BackupLineage lineage) {}

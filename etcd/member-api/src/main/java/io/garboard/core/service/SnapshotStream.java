@@ -5,12 +5,12 @@ import io.garboard.etcd.rpc.SnapshotResponse;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The whole state on its way to one client, as a file of etcd's. Little of it is held in memory: the next piece is read
- * when the client has taken those before.
+ * Streams a snapshot in etcd's file format to one client. It uses little memory, because the next chunk is read only
+ * when the client has taken the earlier ones.
  */
 public interface SnapshotStream {
 
-    /** One that the caller does not get, for this reason. */
+    /** Returns a stream that has no chunks and has already failed with the given error. */
     static SnapshotStream refused(EtcdError refusal) {
         return new SnapshotStream() {
             @Override
@@ -38,25 +38,25 @@ public interface SnapshotStream {
         };
     }
 
-    /** Takes the next piece, or null if there is none now; then {@code onReady} will be called. One thread at a time. */
+    /** Returns the next chunk, or null if none is ready; {@code onReady} is called later. One thread at a time. */
     @Nullable
     SnapshotResponse poll();
 
-    /** The last revision that is in it. Known once there was something to poll. */
+    /** Returns the snapshot's last revision. Valid once the first chunk is ready. */
     long revision();
 
-    /** Known once there was something to poll; null before, and if the snapshot is not of a member in this process. */
+    /** Returns the snapshot's metadata, or null before the first chunk is ready or if the member is remote. */
     default @Nullable SnapshotInfo info() {
         return null;
     }
 
-    /** Whether the last piece has been taken. */
+    /** Whether the last chunk has been polled. */
     boolean isComplete();
 
-    /** Why there will be no more pieces, though some are missing; null if all is well. */
+    /** Returns the error that ended the stream early, or null if there is none. */
     @Nullable
     EtcdError failure();
 
-    /** The client needs no more. Idempotent. */
+    /** Stops the stream and releases its resources. Idempotent. */
     void close();
 }

@@ -10,13 +10,13 @@ import io.garboard.etcd.txn.Txns;
 public final class UndeleteMark {
     private UndeleteMark() {}
 
-    /** The mark for a transaction that restores {@code key} as of a revision. It must be the first comparison. */
+    /** Returns the mark for a transaction that restores {@code key} as of a revision. It must be the first compare. */
     public static Compare of(ByteString key, long revision) {
         return Txns.version(key, CompareResult.GREATER, Long.MIN_VALUE + revision)
                 .build();
     }
 
-    /** The restored revision; 0 if the transaction has no mark. */
+    /** Returns the revision that the transaction restores, or 0 if it has no undelete mark. */
     public static long revisionOf(TxnRequest request) {
         long version =
                 request.getCompareCount() == 0 ? 0 : request.getCompare(0).getVersion();

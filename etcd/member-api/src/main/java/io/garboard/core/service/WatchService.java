@@ -6,8 +6,8 @@ public interface WatchService {
     /**
      * Opens a stream.
      *
-     * @param onReady called (from any thread, not blocking) when {@link WatchStream#poll} has something after it returned
-     *     null; may be called once too often, never once too seldom
+     * @param onReady called on any thread when {@link WatchStream#poll} has a response after it returned null. It must
+     *     not block. Spurious calls are possible, but none is missed
      */
     WatchStream open(RequestContext context, Runnable onReady);
 }

@@ -8,18 +8,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * One client's watch stream: any number of watchers whose responses come out of one bounded queue, in order.
  *
- * <p>The requests are taken in the order they are made, by one thread at a time; what they lead to comes through
- * {@link #poll}. A slow reader costs bounded memory: when the queue is full its watchers fall back to reading history.
+ * <p>One thread at a time may make requests. They are processed in order, and their responses come from {@link #poll}.
+ * A slow reader costs bounded memory: when the queue is full, its watchers fall back to reading history.
  */
 public interface WatchStream {
 
-    /** Leads to a response with {@code created}, and, if refused, {@code canceled} in the same one. */
+    /** Creates a watcher. The response has {@code created} set, and also {@code canceled} if it is refused. */
     void create(WatchCreateRequest request);
 
-    /** Leads to a response with {@code canceled} if there is such a watcher, to none otherwise. */
+    /** Cancels a watcher. The response has {@code canceled} set; an unknown id gets no response. */
     void cancel(long watchId);
 
-    /** Leads to one progress response with watch id -1, if every watcher of the stream is synced at that moment. */
+    /** Requests a progress response with watch id -1. It is sent only if all of the stream's watchers are synced. */
     void requestProgress();
 
     /**
@@ -30,13 +30,13 @@ public interface WatchStream {
     WatchResponse poll();
 
     /**
-     * Why the member ended this stream: after {@link #poll} returned null, the transport ends it with this status. Null
-     * while it is open. {@code onReady} is called when it is ended.
+     * Returns the error with which the member ended this stream, or null while it is open. Ending it calls
+     * {@code onReady}; the transport then closes the gRPC stream with this error once {@link #poll} returns null.
      */
     default @Nullable EtcdError ended() {
         return null;
     }
 
-    /** The client is gone: drops all watchers. Idempotent. */
+    /** Closes the stream and drops all its watchers. Idempotent. */
     void close();
 }

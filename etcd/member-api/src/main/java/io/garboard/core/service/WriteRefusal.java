@@ -1,11 +1,13 @@
 package io.garboard.core.service;
 
 /**
- * Writes that are being refused for lack of space. If nothing stands out, neither control plane nor resource is named.
+ * Describes writes that are being refused for lack of space. If no single offender has filled the space, both the
+ * control plane and the resource are empty.
  *
- * @param controlPlane its {@code --etcd-prefix}; empty outside Kubernetes
- * @param resource as kubectl names it; empty for a whole control plane; the prefix if a prefix quota refuses all its new keys
- * @param namespace empty if the refusal is not limited to one
+ * @param controlPlane the control plane's {@code --etcd-prefix}; empty outside Kubernetes
+ * @param resource as kubectl names it; empty for a whole control plane; the prefix if a prefix quota refuses all its
+ *     new keys
+ * @param namespace empty if the refusal is not limited to one namespace
  * @param name empty if the refusal is not limited to one object
  * @param updates whether updates are refused too, and not only new keys
  */
@@ -32,7 +34,7 @@ public record WriteRefusal(
         return controlPlane.isEmpty() && resource.isEmpty();
     }
 
-    /** For the log and the console. It contains clients' text. */
+    /** Returns a description for the log and the console. It contains untrusted parts of clients' keys. */
     public String text() {
         String refusing = cause.text() + " is reached: refusing " + (updates ? "all writes" : "new keys");
         if (namesNobody()) {

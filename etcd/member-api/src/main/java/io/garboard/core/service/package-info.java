@@ -1,4 +1,4 @@
-/** What the proxy calls: one service interface for each of etcd's, non-blocking, with callbacks. */
+/** The non-blocking, callback-based interfaces that the client API layer calls, one for each etcd service. */
 @NullMarked
 package io.garboard.core.service;
 

@@ -8,9 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A queue that is FIFO per owner and round-robin across owners, so that one owner's backlog delays another by at most
- * one task per round. Thread-safe.
- *
- * @param <K> the owner type, compared by identity
+ * one task per round. Owners are compared by identity. Thread-safe.
  */
 public final class FairQueue<K, T> {
 
@@ -22,18 +20,13 @@ public final class FairQueue<K, T> {
 
     private int size;
 
-    /**
-     * Creates a bounded queue.
-     *
-     * @param maxPerOwner the capacity per owner
-     * @param max the total capacity
-     */
+    /** Creates a queue that holds up to {@code maxPerOwner} tasks per owner, and {@code max} in total. */
     public FairQueue(int maxPerOwner, int max) {
         this.maxPerOwner = maxPerOwner;
         this.max = max;
     }
 
-    /** Returns false if either capacity is reached. */
+    /** Queues a task. Returns false if the owner's capacity or the total capacity is reached. */
     public synchronized boolean add(K owner, T task) {
         if (size == max) {
             return false;
@@ -51,7 +44,7 @@ public final class FairQueue<K, T> {
         return true;
     }
 
-    /** Null if the queue is empty. */
+    /** Removes and returns the next owner's oldest task, or null if the queue is empty. */
     public synchronized @Nullable T poll() {
         K owner = turns.poll();
         if (owner == null) {

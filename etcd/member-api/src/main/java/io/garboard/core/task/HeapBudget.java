@@ -5,22 +5,22 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.LongSupplier;
 
 /**
- * The account of one member's heap. Each part may take what the others leave of the {@link HeapShare#usableBytes usable heap}.
- * As the sum of keys and clients rises, new keys are refused first, then new clients, then updates. Requests get the rest. All
- * figures are estimates. Any thread.
+ * Divides a member's {@link HeapShare#usableBytes usable heap} between keys, clients and requests. Each part may use
+ * what the others leave free. As the sum of keys and clients rises, new keys are refused first, then new clients, then
+ * updates. Requests get the rest. All figures are estimates. Thread-safe.
  */
 public final class HeapBudget {
 
-    // Marks for the sum of keys and clients, in 32nds. The last two are for the backups' self-test, and never lent.
+    // Thresholds for keys plus clients, in 32nds of the usable heap. The top 2/32 are kept for the backup self-test.
     private static final int NEW_KEYS = 26;
     private static final int NEW_CLIENTS = 27;
     private static final int UPDATES = 28;
     private static final int LENT = 30;
 
-    /** Keys always leave so much, so that API servers and an operator can connect to a full member. */
+    /** The 32nds of the heap reserved for clients, so that API servers and operators can reach a full member. */
     private static final int CLIENTS_MIN = 4;
 
-    /** Responses can always have this much: two values of etcd's largest size. */
+    /** The heap that is always available to responses: two values of etcd's maximum size. */
     public static final long REQUEST_BYTES_MIN = 3 << 20;
 
     public enum Part {
@@ -28,7 +28,7 @@ public final class HeapBudget {
         KEYS,
         /** Connections, their streams, and watchers. */
         CLIENTS,
-        /** Writes on their way to the backend, responses and queued events. */
+        /** Writes that are not in the backend yet, responses, and queued watch events. */
         REQUESTS
     }
 
@@ -45,12 +45,12 @@ public final class HeapBudget {
         return new HeapBudget(Long.MAX_VALUE);
     }
 
-    /** The share of a restore that runs in this process. */
+    /** Returns the heap that is reserved for restoring a backup in this process. */
     public static long restoreBytes() {
         return HeapShare.usableBytes() / 32 * (32 - LENT);
     }
 
-    /** Counts what {@code bytes} reports from now on. It must be cheap, and safe on any thread. */
+    /** Adds a gauge to the heap usage of a part. {@code bytes} must be cheap and thread-safe. */
     public void charge(Part part, LongSupplier bytes) {
         meters.add(new Meter(part, bytes));
     }
@@ -71,7 +71,7 @@ public final class HeapBudget {
         return usableBytes / 32 * thirtySeconds;
     }
 
-    /** For the keys plus {@link #borrowedByClients}, as are the next two. */
+    /** Returns the limit for new keys. All three ceilings apply to key bytes plus {@link #borrowedByClients}. */
     public long newKeysCeiling() {
         return share(NEW_KEYS - CLIENTS_MIN);
     }
@@ -84,22 +84,22 @@ public final class HeapBudget {
         return share(LENT - CLIENTS_MIN);
     }
 
-    /** What clients may take before new keys are refused. */
+    /** Returns how much heap clients may use before new keys are refused. */
     public long bytesLeftByKeys() {
         return Math.max(0, share(NEW_KEYS) - usedBytes(Part.KEYS));
     }
 
-    /** What clients take of the room for keys. */
+    /** Returns the bytes that clients use beyond their reserved share, which reduce the room for keys. */
     public long borrowedByClients() {
         return Math.max(0, usedBytes(Part.CLIENTS) - share(CLIENTS_MIN));
     }
 
-    /** Watchers go a little further, so that the last connections are of use. */
+    /** Whether a new watcher fits. The limit is above that for connections, so the last ones can still watch. */
     public boolean admitsWatcher() {
         return hasClientRoom(share(1) / 2);
     }
 
-    /** Whether another connection or stream fits. */
+    /** Whether the heap has room for another connection or stream. */
     public boolean admitsClient() {
         return hasClientRoom(0);
     }
@@ -109,13 +109,13 @@ public final class HeapBudget {
                 < Math.max(share(CLIENTS_MIN), share(NEW_CLIENTS) - usedBytes(Part.KEYS));
     }
 
-    /** What further requests may take. */
+    /** Returns the heap that is left for further requests. */
     public long freeBytes() {
         return Math.max(REQUEST_BYTES_MIN, share(LENT) - usedBytes(Part.KEYS) - usedBytes(Part.CLIENTS))
                 - usedBytes(Part.REQUESTS);
     }
 
-    /** What the tombstones of a deletion may take. They stay until the next compaction. */
+    /** Returns the heap that is left for a deletion's tombstones, which stay until the next compaction. */
     public long deletionRoomBytes() {
         return share(UPDATES) - usedBytes(Part.KEYS) - usedBytes(Part.CLIENTS) - usedBytes(Part.REQUESTS);
     }

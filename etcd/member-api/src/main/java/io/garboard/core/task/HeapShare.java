@@ -5,27 +5,27 @@ public final class HeapShare {
 
     private static final long FULL_HEAP_MIB = 1024;
 
-    /** What an idle member with TLS takes. */
+    /** The heap usage of an idle member with TLS. */
     private static final long BASE_BYTES = 28L << 20;
 
     private HeapShare() {}
 
-    /** What such a heap leaves for data and clients. Shares of the whole would add up to more than a small heap has. */
+    /** Returns the heap left for data and clients. Limits based on the total would overcommit a small heap. */
     public static long usableBytes(long heapBytes) {
         return Math.max(heapBytes / 2, heapBytes - BASE_BYTES);
     }
 
-    /** The same for this process. */
+    /** Returns the part of this JVM's maximum heap that is left for data and clients. */
     public static long usableBytes() {
         return usableBytes(Runtime.getRuntime().maxMemory());
     }
 
-    /** The heap that leaves so much. */
+    /** Returns the heap size that leaves {@code usableBytes} for data and clients. */
     public static long heapBytes(long usableBytes) {
         return BASE_BYTES + usableBytes;
     }
 
-    /** The limit for this process, given the one that suits a heap of 1 GiB or more. */
+    /** Scales a limit that suits a heap of 1 GiB or more down to this JVM's heap. */
     public static long of(long bytes) {
         return bytes / FULL_HEAP_MIB * Math.min(FULL_HEAP_MIB, usableBytes() >> 20);
     }

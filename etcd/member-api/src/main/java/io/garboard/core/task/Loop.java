@@ -1,25 +1,23 @@
 package io.garboard.core.task;
 
-/** A {@link Body} that is called again and again. The methods are for any thread. */
+/** Calls a {@link Body} repeatedly, and sleeps while the body has no work. Thread-safe. */
 public interface Loop {
 
-    /** What a loop does. Calls never overlap, and each sees the effects of the one before. */
+    /** The work of a loop. Calls never overlap, and each sees the effects of the previous one. */
     @FunctionalInterface
     interface Body {
 
         /**
-         * Does a bounded piece of work.
-         *
-         * @return after how many nanoseconds to call it again unless woken: 0 if there is more to do now,
-         *     {@link Long#MAX_VALUE} if nothing but a call of {@link Loop#wake} brings more
+         * Does a bounded amount of work. Returns the nanoseconds until the next call, unless the loop is woken earlier:
+         * 0 if there is more work now, or {@link Long#MAX_VALUE} to sleep until {@link Loop#wake}.
          */
         long step();
     }
 
-    /** Begins to call the body. Once. */
+    /** Starts the loop. Call at most once. */
     void start();
 
-    /** The body has something to do: it is called soon, even if it is being called right now. Cheap; never blocks. */
+    /** Requests another call of the body soon, even if one is running now. Cheap, and never blocks. */
     void wake();
 
     /** As {@link #wake}, but an idle loop's body may be called on this thread, which saves a context switch. */
@@ -27,6 +25,6 @@ public interface Loop {
         wake();
     }
 
-    /** Calls the body one last time and waits until that has returned. Not from the body itself. */
+    /** Calls the body one last time, and waits for that call to return. Must not be called from the body. */
     void close();
 }

@@ -1,36 +1,32 @@
 package io.garboard.core.task;
 
 /**
- * Gives the parts of a member what they run on. The parts never make a thread themselves, so that a simulation can
- * step a member in one thread, on virtual time.
- *
- * <p>Any thread may ask.
+ * Creates the workers, loops and pollers of a member. Components never create threads themselves, so that a simulation
+ * can run a member in one thread, on virtual time. Thread-safe.
  */
 public interface MemberThreads {
 
     /**
-     * A place for tasks that come now and then.
-     *
-     * @param threads how many tasks may run at once; with 1 they run one after the other in the order they were given
-     * @param waitingMax how many may wait; one more is rejected
+     * Creates a pool that runs up to {@code threads} tasks at once, queues up to {@code waitingMax} more, and rejects
+     * the rest. With one thread, tasks run in submission order.
      */
     Worker worker(String name, int threads, int waitingMax);
 
     /**
-     * A place for work that no request waits for as long as it keeps up, on one thread. Where the system goes by the
-     * priorities of Java's threads, it yields to all others, and on a busy machine it takes longer: the part that gives
-     * it work bounds how much of it may be left over, by waiting if need be.
+     * Creates a single-threaded worker for tasks that requests do not normally wait for. Its thread has the lowest
+     * priority, so it can fall behind on a busy machine that honors Java's priorities. The caller must bound the
+     * backlog, by waiting if necessary.
      *
-     * @param waitingMax as for {@link #worker}
+     * @param waitingMax the queue capacity, beyond which tasks are rejected
      */
     default Worker background(String name, int waitingMax) {
         return worker(name, 1, waitingMax);
     }
 
-    /** A loop, not started yet. */
+    /** Creates a loop without starting it. */
     Loop loop(String name, Loop.Body body);
 
-    /** For a loop that keeps its own queue on a {@link #background} worker. Other workers and loops have a detector already. */
+    /** Creates a detector for a loop on a {@link #background} worker. Other workers and loops already have one. */
     default StallDetector stallDetector(String name) {
         return new StallDetector(name);
     }
@@ -40,12 +36,12 @@ public interface MemberThreads {
         return SystemThreads.poller(name, step, false);
     }
 
-    /** As {@link #poll}, with the priority of {@link #background}. */
+    /** Starts a poller that runs at the lowest thread priority. */
     default Poller pollInBackground(String name, Poller.Step step) {
         return SystemThreads.poller(name, step, true);
     }
 
-    /** Real threads, daemons all of them, and the real clock. */
+    /** Returns the production implementation, which uses daemon threads and the system clock. */
     static MemberThreads system() {
         return new SystemThreads();
     }

@@ -13,8 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A bounded pool that always keeps one thread, and adds more while tasks overlap. If it cannot start one, the tasks wait for
- * those that it has. The JDK's pool would throw instead, and may or may not have queued the task by then. Thread-safe.
+ * A bounded pool that always keeps one thread, and adds more while tasks overlap. If a thread cannot be started, tasks
+ * wait for the existing threads. The JDK's pool would throw instead, and may or may not have queued the task by then.
+ * Thread-safe.
  */
 final class OnDemandPool implements Worker {
     private static final Logger LOG = LoggerFactory.getLogger(OnDemandPool.class);
@@ -73,7 +74,7 @@ final class OnDemandPool implements Worker {
             if (ProcessThreads.tryStart(() -> factory.newThread(this::work).start())) {
                 threads++;
             } else {
-                // The running tasks may be blocked, even on those that wait.
+                // Retry later, because the running tasks may be blocked, possibly on a queued task.
                 retryScheduled = true;
                 Supervisor.reportThreadShortage(name);
                 var unused =
@@ -95,7 +96,7 @@ final class OnDemandPool implements Worker {
     private void work() {
         Condition woken = lock.newCondition();
         int finishedTasks = 0;
-        // No variable holds the task, so that an idle thread keeps none of its memory.
+        // No variable references the task, so it can be garbage collected while this thread is idle.
         while (run(next(woken, finishedTasks))) {
             finishedTasks = 1;
         }
@@ -105,7 +106,7 @@ final class OnDemandPool implements Worker {
         if (task == null) {
             return false;
         }
-        // An interrupt was meant for an earlier task, and would close this one's files.
+        // Clear any interrupt that was meant for an earlier task: it would close this task's file channels.
         Thread.interrupted();
         try {
             task.run();
@@ -120,7 +121,7 @@ final class OnDemandPool implements Worker {
         return true;
     }
 
-    /** Waits for a task. Returns null if this thread is to end. */
+    /** Waits for a task. Returns null if the calling thread should exit. */
     private @Nullable Runnable next(Condition woken, int finishedTasks) {
         lock.lock();
         try {
@@ -136,7 +137,7 @@ final class OnDemandPool implements Worker {
                 try {
                     timedOut = !woken.await(IDLE_SECONDS, TimeUnit.SECONDS);
                 } catch (InterruptedException e) {
-                    // It was meant for the last task.
+                    // Ignored: the interrupt was meant for the previous task.
                 }
                 idle.remove(woken);
             }

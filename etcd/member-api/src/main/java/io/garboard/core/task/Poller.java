@@ -2,7 +2,7 @@ package io.garboard.core.task;
 
 /** Repeats a blocking step, not always on the same thread. Unlike a {@link Loop}'s body, the step is interrupted on close. Thread-safe. */
 public interface Poller extends AutoCloseable {
-    /** Stands in until a poller is started. */
+    /** A no-op placeholder for a poller that has not been started yet. */
     Poller NONE = () -> {};
 
     @FunctionalInterface
@@ -11,7 +11,7 @@ public interface Poller extends AutoCloseable {
         long run() throws InterruptedException;
     }
 
-    /** Ends the current or next pause. */
+    /** Runs the next step early, by ending the current pause or skipping the next one. */
     default void wake() {}
 
     /** Interrupts the step, and waits a bounded time for it to return. */

@@ -27,7 +27,7 @@ final class PooledPoller implements Poller {
     private boolean woken;
     private boolean closed;
 
-    /** The first {@link #wake} starts it. */
+    /** Creates a paused poller, which the first {@link #wake} starts. */
     PooledPoller(String name, Step step, Executor pool, ScheduledExecutorService timer) {
         this.name = name;
         this.step = step;
@@ -94,7 +94,7 @@ final class PooledPoller implements Poller {
         return true;
     }
 
-    /** Another thread may already have begun the next step. */
+    /** Records the end of this thread's step, unless another thread has already begun the next step. */
     private synchronized void end() {
         if (Thread.currentThread().equals(stepping)) {
             stepping = null;

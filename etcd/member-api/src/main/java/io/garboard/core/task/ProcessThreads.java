@@ -11,34 +11,33 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates the daemon threads of a member or a proxy, all under the {@link Supervisor}'s rule. Code that the simulation runs gets
- * them through {@link MemberThreads}. Thread-safe.
+ * Creates the daemon threads of a member or a proxy, and passes their failures to the {@link Supervisor}. Code that
+ * also runs in the simulation gets its threads through {@link MemberThreads}. Thread-safe.
  */
 public final class ProcessThreads {
 
-    /** Its tasks must not block. */
+    /** The process-wide scheduler. Its tasks must not block. */
     static final ScheduledExecutorService TIMER = timer("task-timer");
 
     private static final Worker SHARED = pool("shared", Integer.MAX_VALUE);
 
-    /** Apart from the shared pool, so that a blocked poller holds up no health probe during a thread shortage. */
+    /** Separate from the shared pool, so that a blocked poller delays no health probe during a thread shortage. */
     private static final Worker DELAYED = pool("delayed", Integer.MAX_VALUE);
 
     private ProcessThreads() {}
 
-    /** Starts the threads of this class, and the JDK's for the timeouts of futures, before a shortage can prevent it. */
+    /** Starts this class's threads and the JDK's future timeout thread before the system can run out of threads. */
     static void prestart() {
         retryStart(
                 "timeouts",
                 () -> new CompletableFuture<>().orTimeout(1, TimeUnit.DAYS).cancel(false));
     }
 
-    /** For tasks that may block, such as DNS lookups. It grows while they do, so callers must bound their number. */
+    /** Returns the pool for blocking tasks, such as DNS lookups. It is unbounded, so callers must limit them. */
     public static Executor shared() {
         return SHARED;
     }
 
-    /** Runs each task after a delay. */
     public static Executor delayed(long delay, TimeUnit unit) {
         return task -> DELAYED.executeAfter(unit.toNanos(delay), task);
     }
@@ -67,7 +66,7 @@ public final class ProcessThreads {
         return thread[0];
     }
 
-    /** Repeats an action that starts a thread until the system has one. */
+    /** Runs an action that starts a thread, and retries for as long as the system is out of threads. */
     public static void retryStart(String name, Runnable start) {
         while (!tryStart(start)) {
             Supervisor.pauseForThread(name);
@@ -87,8 +86,8 @@ public final class ProcessThreads {
         }
     }
 
-    /** Sets the priority, which a new thread would otherwise inherit. */
-    @SuppressWarnings("ThreadPriorityCheck") // nothing relies on it
+    /** Returns a factory of supervised daemon threads. It sets the priority, which would otherwise be inherited. */
+    @SuppressWarnings("ThreadPriorityCheck") // correctness does not depend on priorities
     static ThreadFactory factory(String name, int priority) {
         return task -> {
             Runnable body = () -> {
@@ -102,7 +101,7 @@ public final class ProcessThreads {
         };
     }
 
-    /** The JDK's scheduler hides a task's failure in its future, and never repeats that task. */
+    /** Reports failed tasks. The JDK's scheduler hides a failure in the future, and never repeats that task. */
     private static final class Timer extends ScheduledThreadPoolExecutor {
         private final String name;
 

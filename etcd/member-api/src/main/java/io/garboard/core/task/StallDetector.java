@@ -9,8 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notices that a loop or a pool has work, and completes none of it. It counts checks instead of reading a clock, so that a
- * paused process does not look stalled afterwards. Thread-safe.
+ * Detects a loop or pool that has work but completes none of it. The detector counts checks instead of reading a clock,
+ * so that a paused process does not look stalled afterwards. Thread-safe.
  */
 public final class StallDetector implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(StallDetector.class);
@@ -42,19 +42,19 @@ public final class StallDetector implements AutoCloseable {
         this.name = name;
     }
 
-    /** Has this detector checked once a second, until it is closed. */
+    /** Starts checking this detector once a second, until it is closed. */
     public StallDetector register() {
         registered = true;
         Registry.ALL.add(this);
         return this;
     }
 
-    /** Counts a piece of work that is queued or running. */
+    /** Records that a task or step has been queued or started. */
     public void begin() {
         begun.incrementAndGet();
     }
 
-    /** Counts a piece of work as done. */
+    /** Records that a task or step has finished. */
     public void complete() {
         completed.incrementAndGet();
     }
@@ -69,7 +69,7 @@ public final class StallDetector implements AutoCloseable {
                 .toList();
     }
 
-    /** Counts one second for every registered detector. */
+    /** Checks every registered detector for progress. Each call counts as one second. */
     public static void checkAll() {
         Registry.ALL.forEach(StallDetector::check);
     }

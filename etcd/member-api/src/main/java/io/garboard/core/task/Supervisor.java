@@ -7,18 +7,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The rule for unexpected failures in a member or a proxy. The process works, stops, or reports what is wrong:
+ * Decides what happens after an unexpected failure in a member or a proxy. Thread-safe.
  *
  * <ol>
- *   <li>If a thread cannot be started, its work waits. A shortage can hit every node at once, so it halts none.
- *   <li>If a request throws before it reaches the log, only that request fails: {@code ResponseCallback.runOrFail}.
- *   <li>If a backup store or key service throws, the SPI's boundary turns that into an outage, which is reported and retried.
- *       Their own threads are {@linkplain #setEssential not essential}.
- *   <li>Anything else that ends a loop, a poller or a task halts the process: {@link #failed}.
+ *   <li>If a thread cannot be started, its work waits. The process does not halt, because a thread shortage can hit
+ *       every node at once.
+ *   <li>If a request throws before it reaches the Raft log, only that request fails: see
+ *       {@code ResponseCallback.runOrFail}.
+ *   <li>If a backup store or key service throws, that counts as an outage, which is reported and retried. Their own
+ *       threads are {@linkplain #setEssential not essential}.
+ *   <li>Anything else that ends a loop, a poller or a task halts the process: see {@link #failed}.
  *   <li>A loop that has work and completes none of it is reported by its {@link StallDetector}.
  * </ol>
- *
- * <p>Thread-safe.
  */
 public final class Supervisor {
     private static final Logger LOG = LoggerFactory.getLogger(Supervisor.class);
@@ -28,17 +28,20 @@ public final class Supervisor {
     private static final long WARN_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final int CAUSES_MAX = 16;
 
-    /** Inherited by the threads that a library or a backend starts. Unset in those of a Java agent. */
+    /**
+     * Whether an uncaught throwable halts the process. Threads that a library or a backend starts inherit the value. It
+     * is unset in a Java agent's threads.
+     */
     private static final ThreadLocal<Boolean> ESSENTIAL = new InheritableThreadLocal<>();
 
     private static volatile @Nullable BiConsumer<String, Throwable> halt;
 
-    /** Guarded by the class. */
+    /** Guarded by {@code Supervisor.class}. */
     private static long nextWarningNanos = System.nanoTime();
 
     private Supervisor() {}
 
-    /** From now on a failure goes to {@code handler}, with a reason. Until then, as in a command, it is only logged. */
+    /** Sets the handler that halts the process. Without one, as in CLI commands, failures are only logged. */
     public static void install(BiConsumer<String, Throwable> handler) {
         halt = handler;
         setEssential(true);
@@ -46,7 +49,7 @@ public final class Supervisor {
         ProcessThreads.prestart();
     }
 
-    /** Failures are only logged again. A stopping process closes parts that other threads still use. */
+    /** Reverts to only logging failures, because a shutdown closes components that other threads still use. */
     public static void uninstall() {
         halt = null;
     }
@@ -91,7 +94,7 @@ public final class Supervisor {
         };
     }
 
-    /** Logs a throwable for which a request fails. */
+    /** Logs an unexpected throwable that has failed a request, without its message. */
     public static void logRequestFailure(Throwable cause) {
         LOG.error(
                 "unexpected failure while serving a request: {}",
@@ -99,7 +102,7 @@ public final class Supervisor {
                 withoutMessage(cause));
     }
 
-    /** A copy with only the type's name and the stack trace, since the message could contain a value or a key. */
+    /** Returns a copy with only the class name and stack trace, since the message could contain a key or value. */
     public static Throwable withoutMessage(Throwable cause) {
         Throwable copy = new Throwable(cause.getClass().getName());
         copy.setStackTrace(cause.getStackTrace());

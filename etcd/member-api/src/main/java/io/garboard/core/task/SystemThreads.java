@@ -7,10 +7,10 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/** A member's threads in production. */
+/** The production {@link MemberThreads}, which uses real threads. */
 final class SystemThreads implements MemberThreads {
 
-    /** Two steps that ask for the same moment differ by less than this. */
+    /** Two wake-up times that differ by less than this are treated as equal. */
     private static final long TIMER_SLACK_NANOS = 200_000;
 
     private static final Executor BACKGROUND_POLLERS = backgroundPool("background", Integer.MAX_VALUE, 0);
@@ -26,7 +26,7 @@ final class SystemThreads implements MemberThreads {
         return backgroundPool(name, 1, waitingMax);
     }
 
-    /** Its stalls are not reported, since a healthy task such as a defragmentation can take any time. */
+    /** Creates a low-priority pool. Stalls are not reported, since tasks like defragmentation can take any time. */
     private static Worker backgroundPool(String name, int threads, int waitingMax) {
         return new OnDemandPool(
                 name, threads, waitingMax, ProcessThreads.factory(name, Thread.MIN_PRIORITY), new StallDetector(name));
@@ -54,7 +54,7 @@ final class SystemThreads implements MemberThreads {
 
         private enum State {
             WORKING,
-            /** It looks again for something to do before it sleeps. */
+            /** A wake-up is pending, so the loop runs another step before it sleeps. */
             WOKEN,
             ASLEEP
         }
@@ -67,7 +67,7 @@ final class SystemThreads implements MemberThreads {
         private final AtomicReference<State> state = new AtomicReference<>(State.WOKEN);
         private volatile boolean closing;
 
-        /** Held during a step, and before the first and after the last. */
+        /** Keeps steps from overlapping. Unavailable during a step, before the first step and after the last. */
         private final Semaphore turn = new Semaphore(0);
 
         /** When the thread's last step ended, and how long it sleeps from then. Guarded by {@link #turn}. */
@@ -89,7 +89,7 @@ final class SystemThreads implements MemberThreads {
 
         @Override
         public void wake() {
-            // Of the many who wake it while it works, only the first writes, and none makes a system call.
+            // While the loop is busy, only the first caller writes the state, and no caller makes a system call.
             if (state.get() != State.WOKEN && state.getAndSet(State.WOKEN) == State.ASLEEP) {
                 LockSupport.unpark(thread);
             }
@@ -112,7 +112,7 @@ final class SystemThreads implements MemberThreads {
             }
         }
 
-        /** A failure belongs to the loop, also when a request's thread takes the step. */
+        /** Calls the body once. An exception fails the loop, even if a request's thread is running the step. */
         private long step() {
             stalls.begin();
             try {
@@ -127,10 +127,10 @@ final class SystemThreads implements MemberThreads {
         }
 
         private void run() {
-            // It may sleep before start() has returned.
+            // Also set here, because the loop may park, and need unparking, before start() has returned.
             thread = Thread.currentThread();
             while (true) {
-                // First: a caller that finds it WOKEN relies on the step that follows.
+                // Reset the state before the step: a caller that sees WOKEN relies on a step that starts later.
                 state.set(State.WORKING);
                 boolean last = closing;
                 long waitNanos = step();

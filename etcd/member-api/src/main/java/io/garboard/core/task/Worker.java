@@ -3,42 +3,37 @@ package io.garboard.core.task;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
-/** Runs tasks. Any thread may give it one. A task that throws halts the process: see {@link Supervisor}. */
+/** A thread-safe executor. A task that throws halts the process: see {@link Supervisor}. */
 public interface Worker extends Executor {
 
     /**
-     * Runs the task as soon as it is its turn.
+     * Queues the task.
      *
-     * @throws RejectedExecutionException if too many wait, or it is closed
+     * @throws RejectedExecutionException if the queue is full or the worker is closed
      */
     @Override
     void execute(Runnable task);
 
-    /** Runs the task as one given after that time would be; drops it if the worker is closed by then. */
+    /** Queues the task after the delay, or drops it if the worker is closed by then. */
     void executeAfter(long delayNanos, Runnable task);
 
     /**
-     * Runs the task that is next, on the calling thread, if there is one and the worker has no threads of its own: then
-     * nobody else would do so while the caller waits for it.
-     *
-     * @return whether it did
+     * Runs the next queued task on the calling thread if the worker has no threads of its own, as in a simulation.
+     * Returns whether a task ran.
      */
     boolean help();
 
     /**
-     * Whether another thread runs the tasks while the caller waits. If not, a caller that waits would wait for ever:
-     * it {@link #help}s, and does without what help did not bring.
+     * Whether the worker runs tasks on threads of its own. If not, waiting for a task would block forever: the caller
+     * must call {@link #help} instead, and continue even if the task is still unfinished.
      */
     boolean mayBeWaitedFor();
 
-    /** Whether {@link #close} has been called. */
     boolean isClosed();
 
     /**
-     * Takes nothing more, and waits until what was given to {@link #execute} before has run. An interrupt does not cut
-     * that short.
-     *
-     * @param patienceMillis for how long to wait at most
+     * Rejects new tasks, and waits up to {@code patienceMillis} for those already passed to {@link #execute}. An
+     * interrupt does not end the wait.
      */
     void close(long patienceMillis);
 }

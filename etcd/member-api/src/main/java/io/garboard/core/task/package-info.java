@@ -1,7 +1,6 @@
 /**
- * Where a member's parts run: on threads of their own in production, step by step in one thread in a simulation.
- *
- * <p>Starting point: {@link io.garboard.core.task.MemberThreads}.
+ * Loops, workers and pollers, which run on real threads in production, and step by step in one thread in a simulation.
+ * Start at {@link io.garboard.core.task.MemberThreads}.
  */
 @NullMarked
 package io.garboard.core.task;

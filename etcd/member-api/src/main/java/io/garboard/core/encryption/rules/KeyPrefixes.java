@@ -7,13 +7,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A set of key prefixes. A prefix may have wildcards, each of which matches the rest of a path segment. Settings write one as
- * {@code *} before a slash. It is stored as the byte 0xFF, which UTF-8 lacks, so no stored literal prefix is taken for one.
- * Immutable; any thread.
+ * A set of key prefixes. A prefix may have wildcards, each of which matches the rest of a path segment. In settings, a
+ * wildcard is a {@code *} before a slash. It is stored as the byte 0xFF, which never occurs in UTF-8, so it cannot be
+ * confused with a literal prefix. Immutable.
  */
 public final class KeyPrefixes {
 
-    /** No key has one of these. */
+    /** The empty set, which matches no key. */
     public static final KeyPrefixes NONE = of(List.of());
 
     private static final byte WILDCARD = (byte) 0xff;
@@ -31,17 +31,17 @@ public final class KeyPrefixes {
                 .toArray(byte[][]::new);
     }
 
-    /** The prefixes given, in their stored form; an empty one is every key's. */
+    /** Creates a set from prefixes in their stored form. An empty prefix matches every key. */
     public static KeyPrefixes of(List<ByteString> prefixes) {
         return new KeyPrefixes(prefixes);
     }
 
-    /** The stored form of a prefix from a setting. */
+    /** Converts a prefix from a setting to its stored form, in which a wildcard is the byte 0xFF. */
     public static ByteString parse(String text) {
         return replace(ByteString.copyFromUtf8(text), WRITTEN_WILDCARD, STORED_WILDCARD);
     }
 
-    /** The reverse of {@link #parse}. */
+    /** Converts a stored prefix to the form used in settings; the inverse of {@link #parse}. */
     public static String text(ByteString prefix) {
         return replace(prefix, STORED_WILDCARD, WRITTEN_WILDCARD).toStringUtf8();
     }
@@ -55,7 +55,7 @@ public final class KeyPrefixes {
         return literalPart(prefix).size() < prefix.size();
     }
 
-    /** The prefix up to its first wildcard. */
+    /** Returns the prefix up to its first wildcard. */
     public static ByteString literalPart(ByteString prefix) {
         int end = 0;
         while (end < prefix.size() && !isWildcard(prefix, end)) {
@@ -72,12 +72,12 @@ public final class KeyPrefixes {
         return prefixes.length == 0;
     }
 
-    /** Whether the key begins with one of them. */
+    /** Whether the key begins with any of the prefixes. */
     public boolean match(ByteString key) {
         return longestMatch(key) >= 0;
     }
 
-    /** How many bytes of the key the longest match takes; -1 if there is none. */
+    /** Returns how many bytes of the key the longest matching prefix covers, or -1 if none matches. */
     public int longestMatch(ByteString key) {
         int longest = -1;
         for (int i = 0; i < prefixes.length; i++) {
@@ -93,7 +93,7 @@ public final class KeyPrefixes {
         return literals[index].length == prefixes[index].size();
     }
 
-    /** -1 if they differ, and more than the key's length if the key ends first. */
+    /** Returns the key bytes that the prefix matches: -1 on a mismatch, or more than the key has if it ends first. */
     private static int matchLength(ByteString prefix, ByteString key) {
         int at = 0;
         for (int i = 0; i < prefix.size(); i++) {
@@ -116,7 +116,7 @@ public final class KeyPrefixes {
         return end;
     }
 
-    /** Whether {@code start} is how {@code bytes} begin. */
+    /** Whether {@code bytes} starts with {@code start}. */
     static boolean begins(ByteString bytes, byte[] start) {
         if (bytes.size() < start.length) {
             return false;
@@ -129,7 +129,7 @@ public final class KeyPrefixes {
         return true;
     }
 
-    /** As {@link #match(ByteString)}, for part of an array. */
+    /** Whether the key in the given part of the array begins with any of the prefixes. */
     public boolean match(byte[] bytes, int keyOffset, int keyLength) {
         for (int i = 0; i < literals.length; i++) {
             int length = literals[i].length;
@@ -141,9 +141,9 @@ public final class KeyPrefixes {
     }
 
     /**
-     * Whether a range may hold a key that begins with one of them.
+     * Whether a range may contain a key that begins with any of the prefixes.
      *
-     * @param rangeEnd as in etcd's requests: empty for the one key, a single zero byte for all from {@code key} on
+     * @param rangeEnd as in etcd's requests: empty for a single key, one zero byte for all keys from {@code key} on
      */
     public boolean intersect(ByteString key, ByteString rangeEnd) {
         if (rangeEnd.isEmpty()) {
@@ -165,7 +165,7 @@ public final class KeyPrefixes {
         return next != null && ByteString.unsignedLexicographicalComparator().compare(next, rangeEnd) < 0;
     }
 
-    /** Where a scan from {@code from} may continue without missing a key under the prefix; null if there can be none. */
+    /** Returns the key that a scan at {@code from} can skip to without missing a match, or null if none remains. */
     public static @Nullable ByteString seek(ByteString prefix, ByteString from) {
         int at = 0;
         int wildcardEnd = -1;

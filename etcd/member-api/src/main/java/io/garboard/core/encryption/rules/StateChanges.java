@@ -8,16 +8,15 @@ import io.garboard.core.row.Revision;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** How the state of encryption follows from the one before: nothing but functions. */
+/** Pure functions that compute the next replicated encryption state. */
 public final class StateChanges {
 
     private StateChanges() {}
 
     /**
-     * The state after a change.
+     * Returns the state after a change, or null if the change was based on another version than {@code old}.
      *
-     * @param revision of the key space at that moment
-     * @return null if the change was made from another state than {@code old}
+     * @param revision the store's revision when the change is applied
      */
     public static @Nullable EncryptionState apply(EncryptionState old, EncryptionChange change, long revision) {
         if (change.getExpectedVersion() != old.getVersion()) {
@@ -45,7 +44,7 @@ public final class StateChanges {
         return next.build();
     }
 
-    /** Whether it is a step of the re-encryption under way, and the next one. */
+    /** Whether {@code step} is the next step of the running re-encryption. */
     public static boolean isNext(EncryptionState state, RewriteRows step) {
         Reencryption present = state.getReencryption();
         return step.getReencryption() == present.getNumber()
@@ -54,10 +53,10 @@ public final class StateChanges {
     }
 
     /**
-     * The state after the {@link #isNext next} step.
+     * Returns the state after the {@link #isNext next} re-encryption step.
      *
-     * @param rewritten how many of its rows were still what it replaces
-     * @param index from which on there are no rows of before
+     * @param rewritten how many of the step's rows were unchanged since the scan, and so were replaced
+     * @param index the step's log index (a revision in the proxy), recorded if the step completes the re-encryption
      */
     public static EncryptionState apply(EncryptionState old, RewriteRows step, long rewritten, long index) {
         Reencryption present = old.getReencryption();
@@ -74,7 +73,10 @@ public final class StateChanges {
         return changed.setReencryption(next).build();
     }
 
-    /** Everything stored is as the rules want it. What could not be decrypted stays readable as what it is: an error. */
+    /**
+     * Finishes a re-encryption. If some values could not be decrypted, the former prefixes and the keyring stay, so
+     * that reading those values fails instead of returning ciphertext.
+     */
     private static void complete(EncryptionState.Builder changed, long unreadable) {
         changed.setVersion(changed.getVersion() + 1).clearPlainUntilRevision();
         if (unreadable == 0) {

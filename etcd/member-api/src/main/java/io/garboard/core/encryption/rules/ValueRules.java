@@ -11,9 +11,10 @@ import io.garboard.etcd.rpc.TxnRequest;
 import java.util.List;
 
 /**
- * What a value must look like to be put: under a secret prefix it begins as a ciphertext of the newest epoch does, under one
- * whose values are being decrypted it does not. Checked where a write is carried out, by the state of that moment, this makes
- * a change of the state a clean cut: no value made by the old one can come after it. Immutable; any thread.
+ * Decides which values may be put. Under a secret prefix, a value must start like a ciphertext of the active epoch, or
+ * like Kubernetes' own ciphertext if that is exempt. Under a former prefix, which is being decrypted, it must not start
+ * like a ciphertext of the keyring. Writes are checked when they are applied, so no value encrypted under an old state
+ * is stored after a state change. Immutable.
  */
 public final class ValueRules {
 
@@ -36,8 +37,8 @@ public final class ValueRules {
     }
 
     /**
-     * Whether all that the command may put is as it must be. A put that takes its value over from the store would carry
-     * an old one past the re-encryption's cursor: there are none while one is under way.
+     * Whether every put in the command is allowed. During re-encryption, {@code ignore_value} puts of encrypted keys
+     * are refused, because they would copy an old value to a revision that the re-encryption does not scan.
      */
     public boolean allow(Command command) {
         if (secret.isEmpty() && former.isEmpty()) {
@@ -50,7 +51,7 @@ public final class ValueRules {
         };
     }
 
-    /** A comparison with a value that may be encrypted is for whoever can decrypt it to decide. */
+    /** Whether all puts are allowed, and no comparison reads a value that may be stored as ciphertext. */
     public boolean allow(TxnRequest txn) {
         for (int i = 0; i < txn.getCompareCount(); i++) {
             Compare compare = txn.getCompare(i);

@@ -1,4 +1,4 @@
-/** What an encryption state allows and how it changes, for members and proxies alike. */
+/** The rules for which writes an encryption state allows and how it changes, shared by members and proxies. */
 @NullMarked
 package io.garboard.core.encryption.rules;
 
