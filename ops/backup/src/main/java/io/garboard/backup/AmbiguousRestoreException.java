@@ -3,7 +3,7 @@ package io.garboard.backup;
 import java.io.IOException;
 import java.util.List;
 
-/** Several states match a restore's target, and the operator has to choose one. */
+/** Thrown if several backed-up states match a restore's target, so that the operator has to choose one. */
 public final class AmbiguousRestoreException extends IOException {
 
     private static final long serialVersionUID = 1;
@@ -17,12 +17,12 @@ public final class AmbiguousRestoreException extends IOException {
         this.choices = List.copyOf(choices);
     }
 
-    /** The cause and the next step. */
+    /** Returns the message without the choices: the cause, and what the operator should do. */
     public String summary() {
         return summary;
     }
 
-    /** One line each. */
+    /** Returns a one-line description of each state that the operator can choose. */
     public List<String> choices() {
         return choices;
     }

@@ -7,12 +7,12 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * A timeline and everything that it descends from.
+ * A backup {@link Timeline} and all timelines that it descends from.
  *
- * @param limits for each timeline, the index up to which its files are included
+ * @param limits for each timeline id, the Raft index up to which its files are included
  */
 record Ancestry(Map<String, Long> limits) {
-    /** Follows the links, which may form cycles: two timelines can each replace an earlier part of the other. */
+    /** Collects a timeline's ancestors. Links may form cycles: two timelines can each replace part of the other. */
     static Ancestry of(String timeline, List<TimelineLink> links) {
         Map<String, List<TimelineLink>> byChild = links.stream().collect(Collectors.groupingBy(TimelineLink::child));
         Map<String, Long> limits = new HashMap<>(Map.of(timeline, Long.MAX_VALUE));

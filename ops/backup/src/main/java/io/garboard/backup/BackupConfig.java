@@ -18,17 +18,16 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * What {@code --backup-config} names: YAML, whose keys are in docs/backup-restore.md. A key that is not known is an error.
+ * The YAML file given by {@code --backup-config}, described in docs/backup-restore.md. Unknown keys are errors.
  *
- * @param store what kind of store
- * @param options of the store
- * @param keyService that everything in the store is encrypted with, if it is
- * @param fullEvery how often everything is saved
- * @param changesEvery how often what has changed since is
- * @param testEvery how often the newest chain is restored as a test. Zero: never
- * @param retention what is kept for how long
- * @param waitingMib how much may wait for the store on the member's disk
- * @param member who saves; empty: the leader
+ * @param store the type of backup store
+ * @param options the store's options
+ * @param keyService the key service that encrypts the store's files, if any
+ * @param fullEvery the interval between full backups
+ * @param changesEvery the interval between change files
+ * @param testEvery the interval between test restores; zero disables them
+ * @param waitingMib the local disk space for change files that await upload
+ * @param member the name of the member that writes backups; empty for the leader
  */
 public record BackupConfig(
         String store,
@@ -75,7 +74,6 @@ public record BackupConfig(
         options = Map.copyOf(options);
     }
 
-    /** Reads a file. */
     public static BackupConfig read(Path file, BackupProviders providers) throws IOException {
         String text;
         try {
@@ -124,7 +122,7 @@ public record BackupConfig(
                 root.names().contains(MEMBER) ? root.text(MEMBER) : "");
     }
 
-    /** The periods that are valid, but too short to be what was meant. */
+    /** Returns a warning for each retention period that is valid, but so short that it is probably a mistake. */
     public List<String> warnings() {
         return Stream.of(
                         warning(KEEP, retention.all(), Duration.ofHours(1), "an hour"),

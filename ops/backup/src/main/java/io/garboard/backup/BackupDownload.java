@@ -26,22 +26,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings files of a chain here, in their order, some of them at once: a day has thousands, and each takes its time to
- * and fro. Used by one thread, with others of its own.
+ * Downloads the files of a backup chain, and returns them in order. It prefetches several in parallel, because one day
+ * has thousands of files, and each costs a round trip. Not thread-safe.
  */
 final class BackupDownload implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(BackupDownload.class);
 
-    /** Each download holds about 3 MiB of heap, possibly beside a running member. */
+    /** The limit on parallel downloads. Each uses about 3 MiB of heap, possibly in a running member's JVM. */
     private static final int AHEAD = (int) Math.max(2, Math.min(8, HeapBudget.restoreBytes() / 2 / (3 << 20)));
-    /** Stored bytes of the files that are fetched ahead, beyond the first. They unpack to several times that. */
+    /** Limits the compressed size of prefetched files, but one always fits. They unpack to several times this. */
     private static final long AHEAD_BYTES = 4 << 20;
 
     private static final int COPY_BYTES = 1 << 16;
     private static final int SHA256_BYTES = 32;
 
-    /** A file on its way. */
     private record Coming(BackupFile file, Future<Fetched> state) {}
 
     record Fetched(SavedState state, ByteString sha256) {}
@@ -62,7 +61,7 @@ final class BackupDownload implements AutoCloseable {
     private final ArrayDeque<Coming> ahead = new ArrayDeque<>();
     private final Worker threads;
 
-    /** Begins; {@code work}: a directory for files that are being read. */
+    /** Prepares a download that unpacks its files into the directory of {@code work}. */
     BackupDownload(BackupStore store, List<BackupFile> chain, Workspace work) throws IOException {
         this(store, chain, (name, content) -> unpack(name, content, work));
     }
@@ -81,12 +80,12 @@ final class BackupDownload implements AutoCloseable {
         return sizes.getOrDefault(file, 0L);
     }
 
-    /** One for each file, to be opened one after the other. */
+    /** Returns one part for each file of the chain. The parts must be opened in order. */
     List<Restore.Part> parts() {
         return Collections.nCopies(files, this::next);
     }
 
-    /** The next file; whoever gets it closes it. */
+    /** Waits for the chain's next file, and checks that it follows the previous one. The caller must close it. */
     SavedState next() throws IOException {
         fetchAhead();
         Coming next = ahead.remove();
@@ -115,7 +114,7 @@ final class BackupDownload implements AutoCloseable {
         }
     }
 
-    /** Of the files behind the one that was handed out last, as they are in the store. */
+    /** Returns the stored size of the files that {@link #next} has not returned yet. */
     long leftBytes() {
         return leftBytes;
     }
@@ -133,7 +132,7 @@ final class BackupDownload implements AutoCloseable {
 
     private Fetched fetch(BackupFile file) throws IOException {
         return Evidence.read(store, file, stored -> {
-            // The transfer stays open, to be counted after a failure.
+            // Leave the underlying stream open: after a failure, Evidence.read drains it to count its bytes.
             try (InputStream in = new GZIPInputStream(stored, 1 << 16) {
                 @Override
                 public void close() {
@@ -145,7 +144,7 @@ final class BackupDownload implements AutoCloseable {
         });
     }
 
-    /** The room that the file takes is free again once it is closed. */
+    /** Copies the content to a temporary file and opens it. Closing the returned state frees the disk space. */
     private static Fetched unpack(String name, InputStream content, Workspace work) throws IOException {
         Path local = work.directory().resolve(name);
         try {

@@ -16,16 +16,16 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What the name of a file in the store says.
+ * A full backup or a change file, as described by its name in the backup store.
  *
- * @param time when it was saved, to the second
- * @param revision the last one in it
- * @param after the revision that its changes follow; 0 if everything is in it
- * @param history a label for people; {@link TimelineLink}s decide what belongs together
- * @param timeline who wrote it. Format 2 has no timelines, and the label stands in
+ * @param time when the file was saved, to the second
+ * @param revision the last revision in the file
+ * @param after the revision that its changes follow; 0 for a full backup
+ * @param history a label for operators; {@link TimelineLink}s decide which files belong together
+ * @param timeline the id of its {@link Timeline}. The legacy format 2 has no timelines, and uses the label
  * @param afterIndex the index of the file that its changes follow; 0 for a full backup
- * @param index the applied log index that it captures. In format 2 the revision stands in
- * @param isSpan whether it is not in the store, but stands for several change files; see {@link Outline}
+ * @param index the applied Raft index that it captures. Format 2 uses the revision
+ * @param isSpan whether this is a placeholder for several change files; see {@link Outline}
  */
 public record BackupFile(
         Instant time,
@@ -53,17 +53,13 @@ public record BackupFile(
             .thenComparing(BackupFile::time)
             .thenComparing(BackupFile::name);
 
-    /**
-     * The cluster, and when its history was first saved.
-     *
-     * @param begin to the second
-     */
+    /** Labels a cluster's backups in file names. {@code begin} is when they started, to the second. */
     public record History(long clusterId, Instant begin) {
         public History {
             begin = begin.truncatedTo(ChronoUnit.SECONDS);
         }
 
-        /** As it stands in names. */
+        /** Returns the label as it appears in file names. */
         @Override
         public String toString() {
             return Long.toHexString(clusterId) + "-" + text(begin);
@@ -76,11 +72,11 @@ public record BackupFile(
     }
 
     /**
-     * How the values in a file are encrypted.
+     * Describes how the values in a backup file are encrypted.
      *
-     * @param keyring the first digits of the keyring's id; empty without a keyring, and in format 2
-     * @param reencryptions how many have ended
-     * @param epoch the oldest epoch of the keyring; 0 without one
+     * @param keyring the first digits of the keyring's id; empty without a keyring, and in the legacy format 2
+     * @param reencryptions the number of completed re-encryptions
+     * @param epoch the number of the keyring's oldest data key; 0 without a keyring
      */
     public record Keys(String keyring, long reencryptions, int epoch) {
         static final Keys NONE = new Keys("", 0, 0);
@@ -116,12 +112,12 @@ public record BackupFile(
         this(time, revision, after, history, timeline, afterIndex, index, keys, false);
     }
 
-    /** A file of format 2. */
+    /** Describes a file in the legacy format 2, whose name has no timeline and no Raft index. */
     public BackupFile(Instant time, long revision, long after, History history, int epoch) {
         this(time, revision, after, history, history.toString(), after, revision, new Keys("", 0, epoch));
     }
 
-    /** Reads a name; empty if it is not of this form. */
+    /** Parses a file name. Returns empty if it is not the name of a full backup or a change file. */
     static Optional<BackupFile> parse(String name) {
         return parse(NAME, name, matcher -> {
             Instant time = instant(matcher.group("time"));
@@ -147,7 +143,7 @@ public record BackupFile(
         });
     }
 
-    /** Reads any name in the store; empty if it is not of that form, or has a time that does not exist. */
+    /** Parses a file name with {@code reader}. Returns empty if it does not match, or its time is invalid. */
     static <T> Optional<T> parse(Pattern form, String name, Function<Matcher, T> reader) {
         try {
             return Optional.of(form.matcher(name)).filter(Matcher::matches).map(reader);
@@ -160,7 +156,7 @@ public record BackupFile(
         return Long.parseLong(Objects.requireNonNullElse(matcher.group(group), "0"));
     }
 
-    /** A time as it stands in names. */
+    /** Formats a time for use in a file name. */
     static String text(Instant time) {
         return TIME.format(time);
     }
@@ -169,7 +165,7 @@ public record BackupFile(
         return TIME.parse(text, Instant::from);
     }
 
-    /** Whether it needs no other. */
+    /** Whether this is a full backup rather than a change file. */
     public boolean isFull() {
         return after == 0;
     }
@@ -178,18 +174,18 @@ public record BackupFile(
         return timeline.indexOf('-') >= 0;
     }
 
-    /** Whether its cluster recorded it in the replicated lineage. */
+    /** Whether the file was recorded in the cluster's replicated state before its upload. */
     boolean isMarked() {
         return !isFormat2() && !timeline.startsWith(Timeline.UNMARKED);
     }
 
-    /** Its name in the store. */
+    /** Returns the file's name in the backup store. */
     public String name() {
         return text(time) + "_r" + revision + (isFull() ? "_full_" : "_after-" + after + "_") + history
                 + (isFormat2() ? "" : "_tl-" + timeline + "_i" + afterIndex + "-" + index) + keys.text() + ".db.gz";
     }
 
-    /** The order within one history: by the log, since clocks can go backwards. */
+    /** Orders the files of one lineage by Raft index, since clocks can go backwards. */
     @Override
     public int compareTo(BackupFile other) {
         return ORDER.compare(this, other);

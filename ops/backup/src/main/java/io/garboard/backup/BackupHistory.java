@@ -8,14 +8,14 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
- * The backups of one Raft log, and the chains that they form. A chain is a full backup and the change files that follow
- * it without a gap. Immutable.
+ * A lineage: the backups of one cluster since its bootstrap or restore. Its files form chains, each a full backup and
+ * the change files that follow it without a gap. Immutable.
  *
- * @param timeline the latest one, which identifies the history
- * @param files in log order
+ * @param timeline the id of the latest {@link Timeline}, which identifies the lineage
+ * @param files sorted by Raft index
  */
 public record BackupHistory(String timeline, List<BackupFile> files, List<Proof> proofs) {
-    /** The newest file. There must be one. */
+    /** Returns the newest file. The lineage must not be empty. */
     public BackupFile last() {
         return end(files);
     }
@@ -28,7 +28,7 @@ public record BackupHistory(String timeline, List<BackupFile> files, List<Proof>
         return new BackupHistory(timeline, files.stream().filter(wanted).toList(), proofs);
     }
 
-    /** Without the proofs that are dated after {@code now}. */
+    /** Returns a copy without the self-test proofs that are dated after {@code now}, allowing for clock skew. */
     BackupHistory provenBy(Instant now) {
         return new BackupHistory(
                 timeline,
@@ -42,19 +42,22 @@ public record BackupHistory(String timeline, List<BackupFile> files, List<Proof>
         return files.stream().filter(BackupFile::isFull).filter(wanted).reduce((first, second) -> second);
     }
 
-    /** The latest self-test of a chain that starts with this file. */
+    /** Returns the latest passed self-test that started from this full backup. */
     Optional<Proof> proofOf(BackupFile full) {
         return proofs.stream().filter(proof -> proof.isOf(full)).reduce((first, second) -> second);
     }
 
-    /** The self-test whose keyring this full backup needs: its own, or the last before it. A change of keys causes a new one. */
+    /**
+     * Returns the self-test proof that holds this full backup's keyring: its own proof, or else the last earlier one.
+     * An earlier proof is valid because a change of keys triggers a new self-test.
+     */
     Optional<Proof> keyringOf(BackupFile full) {
         return proofOf(full).or(() -> proofs.stream()
                 .filter(proof -> full.isFull() && proof.index() <= full.index())
                 .reduce((first, second) -> second));
     }
 
-    /** The latest self-test whose chain is still in the store. */
+    /** Returns the latest passed self-test whose backup files are all still in the store. */
     public Optional<Proof> newestProof() {
         return IntStream.range(0, proofs.size())
                 .mapToObj(age -> proofs.get(proofs.size() - 1 - age))
@@ -67,12 +70,12 @@ public record BackupHistory(String timeline, List<BackupFile> files, List<Proof>
         return only(file -> !file.isFull() || proof.isOf(file)).chainTo(proof.revision());
     }
 
-    /** The chain from the newest full backup on, as far as it goes; empty if there is none. */
+    /** Returns the newest full backup and the change files that follow it without a gap; empty if there is none. */
     public List<BackupFile> newestChain() {
         return lastFull(file -> true).map(full -> chain(full, Long.MAX_VALUE)).orElse(List.of());
     }
 
-    /** The chain to the last state with this revision. Its last file may go beyond it. Empty if none reaches it. */
+    /** Returns the files that restore the last state at this revision, or none. The last file may go beyond it. */
     List<BackupFile> chainTo(long revision) {
         return lastFull(full -> full.revision() <= revision)
                 .map(full -> chain(full, revision))
@@ -80,7 +83,7 @@ public record BackupHistory(String timeline, List<BackupFile> files, List<Proof>
                 .orElse(List.of());
     }
 
-    /** The chains that together cover all that can be restored, oldest first. */
+    /** Returns the backup chains that together cover every restorable revision, oldest first. */
     List<List<BackupFile>> chains() {
         List<List<BackupFile>> chains = new ArrayList<>();
         long reached = -1;
@@ -94,7 +97,10 @@ public record BackupHistory(String timeline, List<BackupFile> files, List<Proof>
         return chains;
     }
 
-    /** Every file holds all unversioned tables, so only missing revisions make a gap. So does a second keyring. */
+    /**
+     * Builds the chain from a full backup towards a revision. Only missing revisions or a different keyring end it
+     * early, because every file holds the unversioned tables (such as leases and users) in full.
+     */
     private List<BackupFile> chain(BackupFile full, long revision) {
         List<BackupFile> chain = new ArrayList<>(List.of(full));
         String keyring = full.keys().keyring();
@@ -114,7 +120,7 @@ public record BackupHistory(String timeline, List<BackupFile> files, List<Proof>
         return chain;
     }
 
-    /** For an operator who has to choose. */
+    /** Returns a one-line description, for an operator who has to choose between lineages. */
     public String describe() {
         return "timeline " + timeline + " of cluster "
                 + Long.toHexString(last().history().clusterId()) + ", started "

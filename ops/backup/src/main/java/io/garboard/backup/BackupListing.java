@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 public final class BackupListing {
     private BackupListing() {}
 
-    /** Revisions without a gap. {@code tested} is the newest test restore, and {@code keys} encrypt the files. */
+    /** A restorable range of revisions. {@code tested} is its newest self-test; {@code keys} encrypt its files. */
     public record Range(
             BackupFile first,
             BackupFile last,
@@ -34,7 +34,7 @@ public final class BackupListing {
         }
     }
 
-    /** Reports the ranges, oldest history first. {@code warnings} hears of gaps that hide a history's newest state. */
+    /** Reports the restorable ranges, oldest lineage first. Warns if a gap prevents restoring the newest state. */
     public static void list(
             BackupStore store,
             Catalog catalog,
@@ -66,7 +66,7 @@ public final class BackupListing {
         }
     }
 
-    /** Joins the chains between which no revision is missing. */
+    /** Splits a lineage into restorable ranges, merging backup chains that have no revision missing in between. */
     private static List<BackupHistory> ranges(BackupHistory history) {
         List<BackupHistory> ranges = new ArrayList<>();
         for (List<BackupFile> chain : history.chains()) {

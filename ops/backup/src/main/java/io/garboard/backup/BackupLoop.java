@@ -16,7 +16,6 @@ final class BackupLoop implements AutoCloseable {
     private static final long BACKOFF_MIN_MILLIS = 2_000;
     private static final long BACKOFF_MAX_MILLIS = 60_000;
 
-    /** Does what is due. */
     @FunctionalInterface
     interface Step {
         void run() throws IOException, InterruptedException;
@@ -39,7 +38,7 @@ final class BackupLoop implements AutoCloseable {
         poller = MemberThreads.system().pollInBackground("backup-" + name, this::attempt);
     }
 
-    /** Takes the next step now, unless the last one has failed. Returns whether it will. */
+    /** Triggers the next step now, unless the last step failed. Returns whether it did. */
     boolean hurry() {
         if (isFailing()) {
             return false;
@@ -56,7 +55,7 @@ final class BackupLoop implements AutoCloseable {
         return !lastError.isEmpty();
     }
 
-    /** Empty if the last attempt succeeded. */
+    /** Returns the error of the last step, or an empty string if it succeeded. */
     String error() {
         String error = lastError;
         return error.isEmpty() ? "" : name + ": " + error.replaceFirst("^[\\w.]*\\.(IO|Outage)Exception: ", "");
@@ -72,7 +71,7 @@ final class BackupLoop implements AutoCloseable {
             lastError = "";
             pauseMillis = PAUSE_MILLIS;
         } catch (IOException | RuntimeException | OutOfMemoryError e) {
-            // Clients can use up direct memory for a moment. A full heap ends the JVM instead.
+            // An OutOfMemoryError is retried: clients can briefly exhaust direct memory. A full heap exits the JVM.
             failures.incrementAndGet();
             if (!closed && !e.toString().equals(lastError)) {
                 LOG.error("backup: {} failed, retrying: {}", name, e.toString());

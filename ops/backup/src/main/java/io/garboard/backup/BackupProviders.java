@@ -12,13 +12,13 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** The stores there are, by name, and the key services that encrypt what goes into them. Immutable. */
+/** The available backup store providers, by name, and the key services that can encrypt backups. Immutable. */
 public final class BackupProviders {
 
     private final Map<String, BackupStoreProvider> stores;
     private final KeyServiceCatalog keyServices;
 
-    /** Those that configurations may name; of two with one name, the first. */
+    /** Registers the providers that a configuration may name. If two have the same name, the first wins. */
     public BackupProviders(Collection<BackupStoreProvider> stores, KeyServiceCatalog keyServices) {
         this.stores = stores.stream()
                 .collect(Collectors.toMap(
@@ -38,7 +38,7 @@ public final class BackupProviders {
         return keyServices;
     }
 
-    /** Opens the store of a configuration, which encrypts and decrypts if there is a key service. */
+    /** Opens the configured store, wrapped in an {@link EncryptedStore} if a key service is configured. */
     public BackupStore open(BackupConfig config) throws IOException {
         BackupStore opened = store(config.store())
                 .orElseThrow(() -> new IOException("there is no backup store of type '" + config.store() + "'"))

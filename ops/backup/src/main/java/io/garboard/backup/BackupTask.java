@@ -14,14 +14,12 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Keeps a store up to date from which any revision can be restored, if its member is the one to do so.
+ * Writes the automatic backups while this member is the backup writer, so that any revision can be restored.
  *
- * <p>Six threads, so that nothing waits for what is slow: one follows the leadership ({@link TimelineKeeper}),
- * one reads changes from the member ({@link ChangeCapture}),
- * one brings them into the store ({@link ChangeUpload}), one saves everything now and then ({@link FullBackup}),
- * one checks that the newest files are still readable ({@link StoreProbe}), and
- * one restores it as a test ({@link TestRestore}, {@link KeyCheck}). They share the {@link ChangeSpool}. Clients notice
- * nothing of a store that is slow or down.
+ * <p>Six independent loops keep a slow step from delaying the others. They track leadership ({@link TimelineKeeper}),
+ * capture changes ({@link ChangeCapture}), upload them ({@link ChangeUpload}), take full backups ({@link FullBackup}),
+ * check that the newest files are readable ({@link StoreProbe}), and run self-tests ({@link TestRestore},
+ * {@link KeyCheck}). They share the {@link ChangeSpool}. Client reads and writes never wait for the backup store.
  */
 public final class BackupTask implements AutoCloseable {
 
@@ -44,11 +42,7 @@ public final class BackupTask implements AutoCloseable {
     private final BackupLoop uploads;
     private final List<BackupLoop> loops;
 
-    /**
-     * A task, not started yet.
-     *
-     * @param store closed with this
-     */
+    /** Creates the task without starting it. Closing the task closes {@code store}. */
     public BackupTask(
             SavedMember member,
             BackupStore store,
@@ -109,16 +103,16 @@ public final class BackupTask implements AutoCloseable {
         start(() -> true);
     }
 
-    /** Changes nothing in the store until {@code mayWrite}. */
+    /** Starts the backup loops. They do not modify the store until {@code mayWrite} returns true. */
     public void start(BooleanSupplier mayWrite) {
         timelines.await(mayWrite);
         loops.forEach(BackupLoop::start);
     }
 
     /**
-     * Saves everything now, and returns when the store has it. Any thread.
+     * Takes a full backup now, and returns once it is in the store. Thread-safe.
      *
-     * @throws IOException if this member is not the one that saves, or it fails
+     * @throws IOException if this member is not the backup writer, or the backup fails
      */
     public BackupFile saveNow() throws IOException, InterruptedException {
         try {
@@ -129,23 +123,23 @@ public final class BackupTask implements AutoCloseable {
         }
     }
 
-    /** As {@link PendingChanges#save}. A store that is failing is not waited for. */
+    /** Implements {@link PendingChanges#save}. Never tells the caller to wait for a store that is failing. */
     public PendingChanges.State save(long revision) {
         if (!member.service().isChosen(config.member())) {
             return PendingChanges.State.NOT_WRITER;
         }
         if (spool.timeline() == null) {
-            // A new writer first lists the store.
+            // This member has just become the backup writer, and must list the store before it captures changes.
             return follows.hurry() ? PendingChanges.State.AWAITING_STORE : PendingChanges.State.SETTLED;
         }
         long captured = spool.capturedRevision();
         if (captured == ChangeSpool.NO_POSITION) {
-            // The next file is a full backup.
+            // No changes need saving, because the next file is a full backup.
             return PendingChanges.State.SETTLED;
         }
         if (captured < revision) {
             capture.request(revision);
-            // Even after a failure, which may only have been a change of leader.
+            // Wake the loop even if its last step failed, since the cause may only have been a leader change.
             captures.wake();
             return PendingChanges.State.READING;
         }
@@ -154,12 +148,12 @@ public final class BackupTask implements AutoCloseable {
                 : PendingChanges.State.SETTLED;
     }
 
-    /** Up to which revision this member has saved; 0 if it has not. Any thread. */
+    /** Returns the last revision that the backups can restore; 0 if this member is not their writer. Thread-safe. */
     public long savedRevision() {
         return timeline().map(timeline -> timeline.saved().revision()).orElse(0L);
     }
 
-    /** The name of the full backup that this member's newest chain begins with; empty if another member saves. Any thread. */
+    /** Returns the name of the newest full backup; empty if this member is not the backup writer. Thread-safe. */
     public String savedFull() {
         return timeline()
                 .flatMap(timeline -> timeline.saved().chain().stream().findFirst())
@@ -167,7 +161,10 @@ public final class BackupTask implements AutoCloseable {
                 .orElse("");
     }
 
-    /** Takes the writer's {@link #savedFull}, and returns the one that this member's store was found to lack, if any. Any thread. */
+    /**
+     * Schedules a check that this member's store has the writer's {@link #savedFull}. Returns the file name that the
+     * last check found missing, if any. Thread-safe.
+     */
     public Optional<String> lacks(String writersFull) {
         sharing.expect(writersFull);
         return Optional.of(sharing.missing())
@@ -178,7 +175,7 @@ public final class BackupTask implements AutoCloseable {
         return Optional.ofNullable(spool.timeline());
     }
 
-    /** This cluster's history in the store, at least from its newest tested chain on, whichever member writes it. Any thread. */
+    /** Lists this cluster's backups on any member, at least back to the last tested full backup. Thread-safe. */
     public BackupHistory history() throws IOException, InterruptedException {
         List<BackupTimeline> own = member.service().canMark() ? member.ownTimelines() : List.of();
         Catalog catalog = RecentBackups.list(
@@ -194,22 +191,22 @@ public final class BackupTask implements AutoCloseable {
         return catalog.history(own.isEmpty() ? "" : own.get(own.size() - 1).getId());
     }
 
-    /** Up to when everything can be restored, in milliseconds since 1970, as far as this member knows. Any thread. */
+    /** Returns the time up to which all writes are backed up, in epoch milliseconds; 0 if unknown. Thread-safe. */
     public long savedMillis() {
         return timeline().map(timeline -> millis(timeline.saved().time())).orElse(0L);
     }
 
-    /** When a restored backup was last found equal to the member, in milliseconds since 1970. Any thread. */
+    /** Returns when a test restore last matched the member's data, in epoch milliseconds. Thread-safe. */
     public long provenMillis() {
         return millis(tests.provenTime());
     }
 
-    /** A time in the future says nothing, and would keep an alert from firing. */
+    /** Converts to epoch milliseconds. Returns 0 for a future time, which would keep an alert from firing. */
     private long millis(Instant time) {
         return ClockOrder.isAhead(time, clock.instant()) ? 0 : time.toEpochMilli();
     }
 
-    /** The error of a step that is being retried; empty if there is none. Any thread. */
+    /** Returns the error of a backup step that is being retried; empty if there is none. Thread-safe. */
     public String error() {
         return loops.stream()
                 .map(BackupLoop::error)
@@ -218,42 +215,47 @@ public final class BackupTask implements AutoCloseable {
                 .orElse("");
     }
 
-    /** How often something could not be saved at once. Any thread. */
+    /** Returns how many times a backup step has failed and had to be retried. Thread-safe. */
     public long failures() {
         return loops.stream().mapToLong(BackupLoop::failures).sum();
     }
 
-    /** How often a restored backup was not what it should have been. Any thread. */
+    /** Returns the number of failed test restores. Thread-safe. */
     public long failedTests() {
         return tests.failures();
     }
 
-    /** How many sampled files that are kept cannot be decrypted any more. Any thread. */
+    /** Returns how many of the sampled backup files can no longer be decrypted. Thread-safe. */
     public int unreadableFiles() {
         return keys.unreadable();
     }
 
-    /** How often changes went missing, because the store was down for too long or lost files. Any thread. */
+    /** Returns how often changes went missing from the backups, as after a long store outage. Thread-safe. */
     public long gaps() {
         return spool.gaps();
     }
 
-    /** How many histories in the store are neither this cluster's nor replaced by it; 0 if another member saves. Any thread. */
     public int otherHistories() {
         return otherLineages().size();
     }
 
-    /** Those histories. Any thread. */
+    /**
+     * Returns the lineages in the store that this cluster neither continues nor replaces; empty if this member is not
+     * the backup writer. Thread-safe.
+     */
     public List<OtherLineage> otherLineages() {
         return timeline().isPresent() ? timelines.rivals() : List.of();
     }
 
-    /** The timeline of a copy of this cluster that writes to the store too; empty if there is none, or if another member saves. Any thread. */
+    /**
+     * Returns the timeline id of a copy of this cluster that writes to the same store; empty if there is none, or if
+     * this member is not the backup writer. Thread-safe.
+     */
     public String liveRival() {
         return timeline().isPresent() ? timelines.liveRival() : "";
     }
 
-    /** What waits for the store. Any thread. */
+    /** Returns the size of the change files that await upload. Thread-safe. */
     public long waitingBytes() {
         return spool.waitingBytes();
     }

@@ -16,7 +16,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The listing of a store, and the histories that it holds. Immutable. */
+/** The parsed listing of a backup store, which groups the files into lineages. Immutable. */
 public record Catalog(List<BackupFile> files, List<Proof> proofs, List<TimelineLink> links) {
     public Catalog {
         files = files.stream().sorted().toList();
@@ -26,7 +26,7 @@ public record Catalog(List<BackupFile> files, List<Proof> proofs, List<TimelineL
         links = List.copyOf(links);
     }
 
-    /** What there is now; files of other names are somebody else's. */
+    /** Lists the whole store. Files with unrecognized names are ignored. */
     public static Catalog read(BackupStore store) throws IOException {
         List<BackupFile> files = new ArrayList<>();
         Builder catalog = new Builder(files::add);
@@ -34,17 +34,17 @@ public record Catalog(List<BackupFile> files, List<Proof> proofs, List<TimelineL
         return catalog.build(files);
     }
 
-    /** The same with {@linkplain Outline spans}, as a member needs it. */
+    /** Lists the whole store, and collapses runs of change files into {@linkplain Outline spans} to save memory. */
     static Catalog outline(BackupStore store) throws IOException {
         return outline(store, file -> {});
     }
 
-    /** The same, and shows every file to {@code visitor}. */
+    /** Lists the whole store as an {@link Outline}, and passes every stored file to {@code visitor}. */
     public static Catalog outline(BackupStore store, Consumer<StoredFile> visitor) throws IOException {
         return outline(store, "", visitor);
     }
 
-    /** An outline of what is dated at or after a time. */
+    /** Lists the files that are dated at or after {@code time}, as an {@link Outline}. */
     static Catalog since(BackupStore store, Instant time) throws IOException {
         return outline(store, BackupFile.text(time), file -> {});
     }
@@ -56,7 +56,7 @@ public record Catalog(List<BackupFile> files, List<Proof> proofs, List<TimelineL
         return catalog.build(outline.finish()).expandForks(store);
     }
 
-    /** Only a part of such a span belongs to the linked timeline. */
+    /** Expands each span in which another timeline branches off, since only some of its files are ancestors. */
     private Catalog expandForks(BackupStore store) throws IOException {
         return expand(store, span -> links.stream()
                 .anyMatch(link -> link.parent().equals(span.timeline())
@@ -64,7 +64,10 @@ public record Catalog(List<BackupFile> files, List<Proof> proofs, List<TimelineL
                         && link.index() < span.index()));
     }
 
-    /** Without spans in a timeline's newest chain, and from the first of the {@code known} files on. */
+    /**
+     * Replaces a timeline's {@linkplain Outline spans} with their files, starting at its newest full backup or at the
+     * first {@code known} file, whichever is earlier.
+     */
     Catalog expandNewest(BackupStore store, String timeline, List<BackupFile> known) throws IOException {
         Catalog forked = expandForks(store);
         long from = Stream.concat(known.stream(), forked.history(timeline).lastFull(full -> true).stream())
@@ -75,7 +78,7 @@ public record Catalog(List<BackupFile> files, List<Proof> proofs, List<TimelineL
         return forked.expand(store, span -> span.index() >= from && own.includes(span));
     }
 
-    /** Without spans around a point, so that a plan ends where it would in the whole listing. */
+    /** Expands the {@linkplain Outline spans} around the target, so that a restore plan ends at the exact file. */
     public Catalog expandAround(BackupStore store, RestoreTarget target) throws IOException {
         return expand(
                 store,
@@ -99,7 +102,7 @@ public record Catalog(List<BackupFile> files, List<Proof> proofs, List<TimelineL
         return catalog.build(files);
     }
 
-    /** Shares what the files have in common, to save memory. */
+    /** Parses file names, and interns their common parts to save memory. */
     private static final class Builder {
         private final Consumer<BackupFile> files;
         private final List<Proof> proofs = new ArrayList<>();
@@ -136,7 +139,7 @@ public record Catalog(List<BackupFile> files, List<Proof> proofs, List<TimelineL
         }
     }
 
-    /** Those of one cluster. */
+    /** Returns a catalog with only this cluster's backup files. */
     public Catalog of(long clusterId) {
         return only(file -> file.history().clusterId() == clusterId);
     }
@@ -150,21 +153,21 @@ public record Catalog(List<BackupFile> files, List<Proof> proofs, List<TimelineL
                 files, proofs, Stream.concat(links.stream(), Stream.of(link)).toList());
     }
 
-    /** What a timeline continues or replaces. */
+    /** Returns the timeline and all timelines that it continues or, as after a restore, replaces. */
     Ancestry ancestry(String timeline) {
         return Ancestry.of(
                 timeline, Stream.concat(links.stream(), format2Links().stream()).toList());
     }
 
-    /** What a timeline continues. */
+    /** Returns the timeline and all earlier timelines that it continues, with no restore in between. */
     Ancestry continued(String timeline) {
         return Ancestry.of(
                 timeline, links.stream().filter(TimelineLink::continues).toList());
     }
 
     /**
-     * Format 2 has no links. A history of it counts as replaced only by one of the same cluster that starts where it
-     * ends or later, in both time and revision. An emptied member's never does.
+     * Infers links for the legacy format 2, which has none. A lineage replaces an older one of the same cluster only if
+     * it starts at or after that one's end, in both time and revision. The lineage of a wiped member never does.
      */
     private List<TimelineLink> format2Links() {
         Collection<List<BackupFile>> histories = files.stream()
@@ -187,7 +190,7 @@ public record Catalog(List<BackupFile> files, List<Proof> proofs, List<TimelineL
         return implied;
     }
 
-    /** The files of a timeline and of those that it continues. */
+    /** Returns the lineage that ends in this timeline: its files, and those of the timelines that it continues. */
     public BackupHistory history(String timeline) {
         Ancestry continued = continued(timeline);
         return new BackupHistory(
@@ -198,7 +201,7 @@ public record Catalog(List<BackupFile> files, List<Proof> proofs, List<TimelineL
                         .toList());
     }
 
-    /** The histories that nothing descends from, most recently written first. */
+    /** Returns the lineages that no other lineage continues or replaces, most recently written first. */
     public List<BackupHistory> heads() {
         Map<String, BackupFile> tips = new HashMap<>();
         files.forEach(file -> tips.put(file.timeline(), file));
@@ -217,7 +220,7 @@ public record Catalog(List<BackupFile> files, List<Proof> proofs, List<TimelineL
         return heads.keySet().stream().map(tip -> history(tip.timeline())).toList();
     }
 
-    /** The heads, then the histories that they replace. */
+    /** Returns all lineages: first the {@link #heads}, then the lineages that they replace. */
     public List<BackupHistory> histories() {
         List<BackupHistory> all = new ArrayList<>();
         Catalog rest = this;
@@ -232,10 +235,9 @@ public record Catalog(List<BackupFile> files, List<Proof> proofs, List<TimelineL
     }
 
     /**
-     * The history that a timeline belongs to. A timeline ends with each leader change, so an older id selects what
-     * continues it.
+     * Returns the lineage that contains a timeline. The id may be an old one: each leader change starts a new timeline.
      *
-     * @throws IOException if there is none, or several continue it
+     * @throws IOException if the store has no such timeline, or several lineages continue it
      */
     public BackupHistory find(String timeline) throws IOException {
         List<BackupHistory> found = new ArrayList<>();

@@ -8,12 +8,12 @@ import io.garboard.core.command.BackupTimeline;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** Checks by content that each file of a chain is what its name says, and descends from the one before. */
+/** Checks that the content of each file in a backup chain matches its name, and descends from the previous file. */
 final class ChainCheck {
     private @Nullable BackupFile parent;
     private ByteString parentSha256 = ByteString.EMPTY;
 
-    /** Takes the chain's next file. */
+    /** Checks the chain's next file, and throws {@link UnreadableBackupException} if it does not fit. */
     void accept(BackupFile file, SavedState state, ByteString sha256) throws IOException {
         if (!file.isFormat2() && state.appliedIndex() != file.index()) {
             throw new UnreadableBackupException(file, "its content is of log index " + state.appliedIndex());
@@ -37,7 +37,7 @@ final class ChainCheck {
                 if (!from.isFull() && timeline.getChangeIndex() == from.index()) {
                     return timeline.getChangeSha256().equals(parentSha256);
                 }
-                // A full backup is captured beside the changes, so its mark may come after their capture.
+                // Full backups run concurrently with change capture, so the next change file may not list one yet.
                 return from.index() <= timeline.getIndex()
                         || (from.isFull() && from.timeline().equals(file.timeline()));
             }

@@ -19,11 +19,7 @@ import java.util.function.LongConsumer;
 
 /** Reads the files of a {@link RestorePlan}: to restore them, to verify them, or for the self-test. */
 public final class ChainReader {
-    /**
-     * What a chain turned out to hold.
-     *
-     * @param neededKeys the key encryption keys that its values need
-     */
+    /** The outcome of reading a backup chain. {@code neededKeys} are the key encryption keys of its values. */
     public record Result(RestorePlan plan, EncryptionState encryption, List<String> neededKeys, int savedVoters) {
 
         static Result of(RestorePlan plan, EncryptionState encryption, int savedVoters) throws IOException {
@@ -31,7 +27,7 @@ public final class ChainReader {
         }
     }
 
-    /** Reads one plan, and leaves nothing behind if it fails. */
+    /** Reads the files of one plan. A failed attempt must clean up, since another may follow. */
     @FunctionalInterface
     public interface Attempt {
         Result run(RestorePlan plan) throws IOException;
@@ -50,7 +46,7 @@ public final class ChainReader {
         this.work = work;
     }
 
-    /** Runs the plan, and other plans for the same point while files turn out to be unreadable. */
+    /** Runs the plan. If a file is unreadable, retries with other files that reach the same restore target. */
     public static Result withFallback(BackupStore store, RestorePlan first, Attempt attempt) throws IOException {
         RestorePlan plan = first;
         while (true) {
@@ -63,7 +59,7 @@ public final class ChainReader {
         }
     }
 
-    /** Restores into an empty engine. The other arguments are those of {@link Restore#into}. */
+    /** Restores into an empty backend. The other arguments are those of {@link Restore#into}. */
     public Result restore(RestorePlan plan, StateMachineStorage engine, long bumpRevisions, LongConsumer leftBytes)
             throws IOException, StorageException {
         return restore(plan, engine, bumpRevisions, Long.MAX_VALUE, leftBytes);
@@ -90,7 +86,7 @@ public final class ChainReader {
         }
     }
 
-    /** Reads the files from before the chain's last compaction, for the first of two times. */
+    /** Makes the first of a restore's two passes, which finds the rows that survive the chain's last compaction. */
     private SurvivingRows survivors(RestorePlan plan, long compactRevisionMax, LongConsumer leftBytes)
             throws IOException {
         long compacted = Math.min(compactRevisionMax, lastCompaction(plan));
@@ -113,7 +109,7 @@ public final class ChainReader {
         }
     }
 
-    /** As the last change file has it that is restored whole; 0 if there is none. */
+    /** Returns the compaction revision of the last change file that is restored completely; 0 if there is none. */
     private long lastCompaction(RestorePlan plan) throws IOException {
         BackupFile last = BackupHistory.end(plan.chain().stream()
                 .filter(file -> file.isFull() || file.revision() <= plan.revision())
@@ -144,11 +140,11 @@ public final class ChainReader {
         return Result.of(plan, RestoredEncryption.merge(List.copyOf(states), plan.revision()), 0);
     }
 
-    /** Restores into an empty engine, decrypts every value, and hashes the result as if compacted at a revision. */
+    /** Restores into an empty backend, decrypts every value, and computes HashKV as if compacted at a revision. */
     public TestRestore.Restored test(
             RestorePlan plan, StateMachineStorage engine, long compactRevision, Restore.Decryption decryption)
             throws IOException, StorageException {
-        // A compaction makes no revision, so the chain may end with one that came after the hash.
+        // A compaction creates no revision, so the last file may include one that ran after the member's HashKV.
         var unused = restore(plan, engine, 0, compactRevision, left -> {});
         EncryptionState.Builder keyring = EncryptionState.newBuilder();
         int hash = Restore.hashKv(

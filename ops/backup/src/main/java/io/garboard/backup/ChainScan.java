@@ -16,10 +16,9 @@ import java.util.function.Predicate;
 public final class ChainScan {
     private ChainScan() {}
 
-    /** Receives files, and returns whether it wants more. */
     @FunctionalInterface
     public interface Visitor {
-        /** Takes a file; {@code leftBytes} is the stored size of those after it. */
+        /** Visits a file, and returns whether to continue. {@code leftBytes} is the stored size of later files. */
         boolean visit(BackupFile file, SavedState state, long leftBytes) throws IOException;
     }
 
@@ -29,7 +28,7 @@ public final class ChainScan {
         BoltSieve.Storage create();
     }
 
-    /** For each full backup, newest first: the chain from it up to the next one, as far as the store has it. */
+    /** Returns a plan for each full backup, newest first, with its change files up to the next one or to a gap. */
     public static List<RestorePlan> spans(BackupHistory history) {
         List<BackupFile> fulls =
                 history.files().stream().filter(BackupFile::isFull).toList();
@@ -47,10 +46,10 @@ public final class ChainScan {
     }
 
     /**
-     * Reads a span. If a file is unreadable and others lead to the same revision, it starts over with those, so the
-     * visitor may see revisions twice.
+     * Visits the files of a plan. If one is unreadable and other files reach the same revision, the scan restarts with
+     * those, so the visitor may see revisions twice.
      *
-     * @param wanted the keys whose rows the files must have; called by several threads
+     * @param wanted selects the keys whose rows the visitor needs; called by several threads
      * @return the plan that was read, with its warnings
      */
     public static RestorePlan read(

@@ -12,7 +12,10 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Reads from the member what has changed, every few seconds, whatever the store does. Confined to one thread, except for {@link #request}. */
+/**
+ * Periodically writes the member's latest changes to a file in the {@link ChangeSpool}, even while the backup store is
+ * down. Confined to one thread, except for {@link #request}.
+ */
 final class ChangeCapture {
 
     private final SavedMember member;
@@ -29,7 +32,7 @@ final class ChangeCapture {
         this.clock = clock;
     }
 
-    /** Makes the changes up to this revision due at once. */
+    /** Makes the next step capture the changes up to this revision, without waiting for the interval. */
     void request(long revision) {
         requestedRevision.accumulateAndGet(revision, Math::max);
     }

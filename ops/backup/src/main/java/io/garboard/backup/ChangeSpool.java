@@ -13,12 +13,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Changes on their way into the store: files on the member's disk, one after the other without a gap, up to so many
- * bytes. So nothing is missing if the store is away for longer than the member keeps its history. Any thread.
+ * A bounded queue of consecutive change files that await upload, on the member's disk. It prevents a gap in the backups
+ * when revisions are compacted during a store outage. Thread-safe.
  *
- * <p>It is empty after a start, and has no position until somebody says where the store is. If there is no room any
- * more, or the member's history went faster than it was read, all of it is given up, and the store needs a new full
- * file.
+ * <p>The spool starts empty, and has no position until it is given a file to continue from. If it overflows, or changes
+ * are compacted before they are captured, all queued files are discarded, and a new full backup is needed.
  */
 final class ChangeSpool {
 
@@ -26,10 +25,10 @@ final class ChangeSpool {
 
     static final long NO_POSITION = -1;
 
-    /** The file that the next change file follows. */
+    /** The last captured backup file, from which the next change file continues. */
     record Position(Timeline timeline, BackupFile file) {}
 
-    /** Changes that wait; {@code asOf}: with them, everything that was there at this time is saved. */
+    /** A change file that awaits upload. Once it is stored, all writes up to {@code asOf} are backed up. */
     record Waiting(Path path, BackupFile file, Instant asOf, long sizeBytes) {}
 
     private final Path directory;
@@ -39,18 +38,18 @@ final class ChangeSpool {
     private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
     private @Nullable Position position;
 
-    /** Of the unversioned state at the position; empty if the next capture must write a file in any case. */
+    /** The digest of the last captured unversioned tables. If empty, the next capture treats them as changed. */
     private ByteString digest = ByteString.EMPTY;
 
     private @Nullable SnapshotInfo newestFull;
 
-    // Also read without the lock, which a hung disk can hold.
+    // These fields are also read without the lock, whose holder may be blocked on a hung disk.
     private volatile long waitingBytes;
     private volatile long capturedRevision = NO_POSITION;
     private volatile @Nullable Timeline timeline;
     private volatile long gaps;
 
-    /** In an empty directory, which is made if need be. */
+    /** Creates a spool in {@code directory}, which must be empty or missing. */
     ChangeSpool(Path directory, long bytesMax) throws IOException {
         this.directory = Files.createDirectories(directory);
         this.bytesMax = bytesMax;
@@ -60,12 +59,12 @@ final class ChangeSpool {
         return directory;
     }
 
-    /** Null as long as no changes are to be read. */
+    /** Returns the file that the next change file follows; null while no changes should be captured. */
     synchronized @Nullable Position position() {
         return position;
     }
 
-    /** The position's revision, or {@link #NO_POSITION}. */
+    /** Returns the revision up to which changes have been captured, or {@link #NO_POSITION}. */
     long capturedRevision() {
         return capturedRevision;
     }
@@ -75,7 +74,7 @@ final class ChangeSpool {
         capturedRevision = next == null ? NO_POSITION : next.file().revision();
     }
 
-    /** Null while this member writes no backups. */
+    /** Returns the current timeline, or null while this member is not the backup writer. */
     @Nullable
     Timeline timeline() {
         return timeline;
@@ -88,7 +87,10 @@ final class ChangeSpool {
         timeline = started;
     }
 
-    /** Changes are read from here on if none are yet: history may be compacted during the upload. */
+    /**
+     * Starts capturing changes after this full backup, unless capture is already running. Called before the upload,
+     * during which revisions may be compacted.
+     */
     synchronized void fullCaptured(Timeline of, BackupFile full, SnapshotInfo info) {
         newestFull = info;
         of.saved().expect(full);
@@ -103,7 +105,7 @@ final class ChangeSpool {
         digest = ByteString.EMPTY;
     }
 
-    /** Whether a state differs from the position, or from a later full backup that caught a passing change. */
+    /** Whether the state differs from the last capture, or from a later full backup that saw a transient change. */
     synchronized boolean isChanged(Position from, long revision, SnapshotInfo info) {
         return info.index() > from.file().index()
                 && (revision > from.file().revision()
@@ -113,7 +115,7 @@ final class ChangeSpool {
                                 && !newestFull.digest().equals(digest)));
     }
 
-    /** Another member saves, or none does. */
+    /** Ends this member's timeline, and discards the queued files. */
     synchronized void end() {
         drop();
         timeline = null;
@@ -123,7 +125,7 @@ final class ChangeSpool {
         gaps++;
     }
 
-    /** Changes are missing. */
+    /** Reports a gap in the backups and discards the queued files, which makes a full backup due. */
     synchronized void giveUp(String reason) {
         if (position != null) {
             gaps++;
@@ -153,7 +155,7 @@ final class ChangeSpool {
         }
     }
 
-    /** Takes changes that were read from a position, unless that has changed meanwhile. */
+    /** Queues a change file that follows {@code from}, or deletes it if the spool's position has changed since. */
     synchronized void add(Position from, Waiting changes, ByteString stateDigest) {
         if (!from.equals(position)) {
             delete(changes.path());
@@ -168,19 +170,19 @@ final class ChangeSpool {
         }
     }
 
-    /** There was nothing new behind a position. */
+    /** Records that a capture at {@code now} found no changes after the given position. */
     synchronized void unchanged(Position at, Instant now) {
         if (at.equals(position)) {
             at.timeline().saved().confirm(at.file(), now);
         }
     }
 
-    /** What is to be stored next. */
+    /** Returns the next file to upload, or null if the queue is empty. */
     synchronized @Nullable Waiting first() {
         return waiting.peekFirst();
     }
 
-    /** The store has it. */
+    /** Removes an uploaded file from the queue and the local disk, and records it as saved. */
     synchronized void stored(Waiting changes) {
         if (waiting.remove(changes)) {
             waitingBytes -= changes.sizeBytes();
@@ -189,7 +191,7 @@ final class ChangeSpool {
         }
     }
 
-    /** How often changes went missing. */
+    /** Returns how many gaps in the backups have been detected. */
     long gaps() {
         return gaps;
     }

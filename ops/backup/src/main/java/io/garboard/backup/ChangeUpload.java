@@ -7,7 +7,7 @@ import java.nio.file.Files;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Brings changes into the store, in order. Confined to one thread. */
+/** Uploads the spooled change files to the backup store, in order. Confined to one thread. */
 final class ChangeUpload {
 
     private static final Logger LOG = LoggerFactory.getLogger(ChangeUpload.class);
@@ -29,7 +29,7 @@ final class ChangeUpload {
                 if (next.equals(spool.first())) {
                     throw e;
                 }
-                // The changes were given up meanwhile, and their file deleted.
+                // The spool discarded and deleted this file during the upload.
                 continue;
             }
             spool.stored(next);

@@ -14,8 +14,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Compares the times in a history's file names with the order of its log. Where they disagree a clock has jumped, and
- * nothing says which of the two times is right.
+ * Compares the times in backup file names with the files' Raft index order. Where the two disagree, a clock has jumped,
+ * and it is unknown which of the times is right.
  */
 final class ClockOrder {
 
@@ -26,14 +26,14 @@ final class ClockOrder {
 
     private ClockOrder() {}
 
-    /** Whether {@code time} is later than {@code other} by more than skew explains. */
+    /** Whether {@code time} is later than {@code other} by more than {@link #SKEW}. */
     static boolean isAhead(Instant time, Instant other) {
         return time.minus(SKEW).isAfter(other);
     }
 
     /**
-     * Matches the files whose times must rise with the log. A full backup gets its time after a pass over all rows, by which
-     * the changes after it may have been saved.
+     * Matches the files whose times must increase with the Raft index. That excludes a full backup that a change file
+     * covers: it is dated after a scan of all rows, during which later changes may have been saved.
      */
     private static Predicate<BackupFile> sequential(BackupHistory history) {
         TreeMap<Long, BackupFile> changes = new TreeMap<>();
@@ -45,9 +45,9 @@ final class ClockOrder {
     }
 
     /**
-     * The last file that was saved by {@code time}.
+     * Returns the last file that was saved at or before {@code time}.
      *
-     * @throws AmbiguousRestoreException if the answer depends on which clock was right
+     * @throws AmbiguousRestoreException if a clock jump makes the result uncertain
      */
     static Optional<BackupFile> lastBy(BackupHistory history, Instant time) throws IOException {
         Predicate<BackupFile> sequential = sequential(history);
@@ -57,7 +57,7 @@ final class ClockOrder {
         for (BackupFile file : history.files()) {
             if (!file.time().isAfter(time)) {
                 contradicting = newest != null && isAhead(newest.time(), file.time()) ? newest : null;
-                // Within the skew, the earlier state is the safe one.
+                // If clock skew has reordered the files, prefer the earlier state, which is safe.
                 if (newest == null || !newest.time().isAfter(time)) {
                     last = file;
                 }
@@ -72,7 +72,7 @@ final class ClockOrder {
         return Optional.ofNullable(last);
     }
 
-    /** Refuses a time at which a restored cluster's clock was behind the files of the history that it replaced. */
+    /** Throws if the time is ambiguous because a restored cluster's clock was behind the backups it replaced. */
     static void checkReplaced(Catalog catalog, BackupHistory history, Instant time) throws IOException {
         BackupFile last = lastBy(history, time).orElse(null);
         Ancestry own = catalog.continued(history.timeline());
@@ -92,7 +92,10 @@ final class ClockOrder {
         }
     }
 
-    /** The files after which the clock passed {@code time} or was set back, and the last one. */
+    /**
+     * Describes the candidates for a restore to {@code time}: each file after which the clock passed that time or was
+     * set back, and the last file.
+     */
     private static List<String> choices(BackupHistory history, Instant time) {
         List<String> choices = new ArrayList<>();
         List<BackupFile> files = history.files();
@@ -115,7 +118,7 @@ final class ClockOrder {
                 choices.subList(0, Math.min(CHOICES_MAX, choices.size())));
     }
 
-    /** Whether the first file after {@code file} is dated after a later one, and so may be older than it says. */
+    /** Whether the successor of {@code file} is dated after a later file, and so may be older than its name says. */
     static boolean jumpsAheadAfter(BackupHistory history, BackupFile file) {
         List<BackupFile> later = history.only(sequential(history).and(other -> other.index() > file.index()))
                 .files();
@@ -123,8 +126,8 @@ final class ClockOrder {
     }
 
     /**
-     * For each file, the time that retention goes by. A file that is dated in the future, or before an earlier file, counts
-     * as no older than the next file that is in order.
+     * Returns the time that retention uses for each file. A file that is dated in the future, or before an earlier
+     * file, gets the time of the next correctly ordered file, or else {@code now}.
      */
     static Map<BackupFile, Instant> latestTimes(BackupHistory history, Instant now) {
         Predicate<BackupFile> sequential = sequential(history);
@@ -147,8 +150,8 @@ final class ClockOrder {
     }
 
     /**
-     * How much of the recent past may never have happened. A long step between full backups may be a clock that jumped
-     * ahead, so it counts as one interval until it has left the window {@code keep}.
+     * Returns how far the clock may have jumped ahead recently. A long pause between full backups may be such a jump,
+     * so it counts as only one {@code fullEvery} until it has left the retention window {@code keep}.
      */
     static Duration recentJumps(Catalog catalog, Instant now, Duration fullEvery, Duration keep) {
         List<Instant> times = Stream.concat(

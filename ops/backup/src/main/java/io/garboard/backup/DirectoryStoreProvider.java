@@ -21,18 +21,15 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/**
- * {@code type: directory}: a mounted disk, or a share. {@code path} is where, and must be there: an empty mount point
- * is none.
- */
+/** Provides the backup store {@code type: directory}, on a disk or network share. Its {@code path} must exist. */
 public final class DirectoryStoreProvider implements BackupStoreProvider {
 
     private static final String PATH = "path";
     private static final String UNFINISHED = ".part";
-    /** Whoever wrote at a file that has not changed for so long is gone. */
+    /** An unfinished file that has not been modified for this long is considered abandoned. */
     private static final Duration ABANDONED = Duration.ofHours(1);
 
-    /** Each page reads all names, but the attributes of only so many. */
+    /** The page size of a listing. Each page reads all file names, but the attributes of only this many files. */
     private static final int PAGE_FILES = 4_000;
 
     @Override
@@ -59,14 +56,14 @@ public final class DirectoryStoreProvider implements BackupStoreProvider {
         @Override
         public NewFile create(String name) throws IOException {
             Unfinished file = new Unfinished(directory.resolve(name));
-            // It reads the whole directory, which is too much for each change file.
+            // The cleanup lists the whole directory, which is too expensive to do for every change file.
             if (!name.contains("_after-")) {
                 deleteAbandoned(file.part);
             }
             return file;
         }
 
-        /** By the clock of whoever keeps the directory: this file has just been made there. */
+        /** Deletes old unfinished files. The newly created {@code latest} supplies the file server's time. */
         private void deleteAbandoned(Path latest) throws IOException {
             Instant since = Instant.ofEpochMilli(latest.toFile().lastModified()).minus(ABANDONED);
             try (Stream<Path> files = Files.list(directory)) {
@@ -143,7 +140,7 @@ public final class DirectoryStoreProvider implements BackupStoreProvider {
         public void close() {}
     }
 
-    /** Lies beside its place until it is whole. */
+    /** A new file that is written under a temporary name, and renamed on commit. */
     private static final class Unfinished extends BackupStore.NewFile {
 
         private final Path target;
@@ -152,8 +149,8 @@ public final class DirectoryStoreProvider implements BackupStoreProvider {
 
         Unfinished(Path target) throws IOException {
             this.target = target;
-            // Of a name of its own, readable by the owner alone: a member that does not know yet that it leads no more
-            // may be at it too.
+            // Only the owner can read the temporary file. Its name is unique, because a deposed leader may still be
+            // writing the same target.
             this.part = Files.createTempFile(target.resolveSibling("."), target.getFileName() + ".", UNFINISHED);
             this.out = BulkFile.newOutputStream(part);
         }
@@ -172,7 +169,7 @@ public final class DirectoryStoreProvider implements BackupStoreProvider {
         public void commit() throws IOException {
             out.close();
             try {
-                // A file of this name says the same, and is not to be touched.
+                // Never overwrite an existing file: the same name implies the same content.
                 Files.readAttributes(target, BasicFileAttributes.class);
             } catch (NoSuchFileException e) {
                 DurableFiles.replace(part, target);

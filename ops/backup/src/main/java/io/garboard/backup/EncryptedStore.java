@@ -23,24 +23,22 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encrypts what goes into another store, with data keys that a key service wraps. Any thread.
+ * Encrypts the files of another backup store, with data keys that a key service wraps. Thread-safe.
  *
- * <p>Files end with {@value #SUFFIX} there, and others are not seen: what is in clear cannot be put in the place of
- * what was encrypted. They begin with lines for people and programs, of which the second and third say which key is
- * needed:
+ * <p>Stored names end with {@value #SUFFIX}. Other files are ignored, so that a plaintext file cannot replace an
+ * encrypted one. Each file starts with a text header, which names the key that it needs:
  *
  * <pre>
  * garboard-backup-1
- * PROVIDER                 of the key service
- * KEY-ID                   as it calls its key
- * WRAPPED-KEY              32 bytes as it has wrapped them with the context "garboard-backup", in base64
+ * PROVIDER       the key service's provider
+ * KEY-ID         the key service's id of its key
+ * WRAPPED-KEY    the 32-byte data key, wrapped with the context "garboard-backup", in base64
  * </pre>
+ * The content follows in Tink's AES256-GCM-HKDF-1MB format. The header and the stored name are its associated data, so
+ * modifying, truncating or renaming a file is detected.
  *
- * After them comes the content as Tink's AES256-GCM-HKDF-1MB has it, with those lines and the name in the store as
- * associated data: it can neither be changed, nor cut off, nor stand under another name.
- *
- * <p>One data key serves for many files, since each file is encrypted with a key that is derived from it, and a cloud's
- * key service is not to be asked every few seconds.
+ * <p>Each file's key is derived from a data key that many files share, which avoids a call to the key service every few
+ * seconds.
  */
 public final class EncryptedStore implements BackupStore {
 
@@ -51,7 +49,7 @@ public final class EncryptedStore implements BackupStore {
     private static final int KEY_BYTES = 32;
     private static final int SEGMENT_BYTES = 1 << 20;
     private static final long KEY_AGE_NANOS = Duration.ofHours(1).toNanos();
-    /** Longer than any header. */
+    /** An upper bound on the length of a header line, in bytes. */
     private static final int LINE_MAX = 2 * WrappedKey.BYTES_MAX;
 
     private record DataKey(String provider, WrappedKey wrapped, StreamingAead cipher, long madeNanos) {}
@@ -65,13 +63,7 @@ public final class EncryptedStore implements BackupStore {
     private @Nullable DataKey writing;
     private @Nullable DataKey reading;
 
-    /**
-     * Wraps a store.
-     *
-     * @param store closed with this
-     * @param provider the name of that of {@code keys}
-     * @param keys closed with this
-     */
+    /** Wraps a store. {@code provider} names the key service. {@link #close} closes the store and the service. */
     EncryptedStore(BackupStore store, String provider, KeyEncryptionService keys) {
         this(store, KeyServices.of(provider, keys));
     }
@@ -82,17 +74,17 @@ public final class EncryptedStore implements BackupStore {
         this.keys = keys;
     }
 
-    /** Whether a file, as the store below has it, is one of this kind. */
+    /** Whether a file of the underlying store has the suffix of an encrypted file. */
     public static boolean isEncrypted(StoredFile file) {
         return file.name().endsWith(SUFFIX);
     }
 
-    /** Whether the store has backups that {@link #list} leaves out. */
+    /** Whether the underlying store has unencrypted backups, which {@link #list} omits. */
     public boolean hasUnencryptedBackups() throws IOException {
         return !Catalog.outline(store).files().isEmpty();
     }
 
-    /** What a file needs to be read, for people. */
+    /** Returns a human-readable description of the key that is needed to decrypt a file. */
     public String keyOf(String name) throws IOException {
         try (InputStream file = store.open(name + SUFFIX)) {
             List<String> header = header(file, name);
@@ -103,7 +95,7 @@ public final class EncryptedStore implements BackupStore {
     /** A file's data key, and the provider that has wrapped it. */
     record FileKey(String provider, WrappedKey wrapped) {}
 
-    /** Whether there are previous services, and the current one lacks this key. */
+    /** Whether previous key services are configured, and the current service cannot unwrap this key. */
     boolean needsPreviousService(FileKey key) throws IOException {
         try {
             if (!keys.previous().isEmpty()) {
@@ -129,9 +121,9 @@ public final class EncryptedStore implements BackupStore {
     }
 
     /**
-     * Has the key service unwrap a data key, whatever is cached.
+     * Checks that the key service can still unwrap a data key, bypassing the cache.
      *
-     * @throws MissingKeyException if it cannot any more
+     * @throws MissingKeyException if the key encryption key is lost
      */
     void check(FileKey key) throws IOException {
         Arrays.fill(unwrap(keys, "the newest backups need", key), (byte) 0);
@@ -150,7 +142,7 @@ public final class EncryptedStore implements BackupStore {
         });
     }
 
-    /** Replaces the cached data keys by one that the key service can unwrap now. If there is none, they stay. */
+    /** Replaces the cached data keys with a new one that the key service can unwrap. Keeps them on failure. */
     synchronized void renewKey() throws IOException {
         try {
             DataKey key = newKey();
@@ -191,7 +183,7 @@ public final class EncryptedStore implements BackupStore {
         return (String.join("\n", header) + "\n" + name + SUFFIX).getBytes(UTF_8);
     }
 
-    /** The same stream, which stays open. */
+    /** Wraps a stream so that closing the wrapper leaves it open. */
     private static OutputStream kept(OutputStream target) {
         return new OutputStream() {
             @Override
@@ -228,7 +220,7 @@ public final class EncryptedStore implements BackupStore {
 
         @Override
         public void commit() throws IOException {
-            // Writes the last segment, by which a file that was cut off is known.
+            // Closing writes the final segment, which lets readers detect a truncated file.
             encrypting.close();
             target.commit();
         }
@@ -239,7 +231,7 @@ public final class EncryptedStore implements BackupStore {
         }
     }
 
-    /** A key that is not old; if the key service does not answer, an older one does. */
+    /** Returns the data key for new files. It is rotated hourly, unless the key service is unavailable. */
     private synchronized DataKey writingKey() throws IOException {
         DataKey key = writing;
         if (key != null && System.nanoTime() - key.madeNanos() < KEY_AGE_NANOS) {
@@ -318,7 +310,7 @@ public final class EncryptedStore implements BackupStore {
         byte[] line = new byte[LINE_MAX];
         int length = 0;
         for (int next = file.read(); next != '\n' && length < LINE_MAX; next = file.read()) {
-            // Half a wrapped key would look like a lost one.
+            // Report the truncation here. A partial wrapped key would fail to unwrap, and look like a lost key.
             if (next < 0) {
                 throw new EOFException("the file ends within its header");
             }

@@ -13,12 +13,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The one place that tells a loss from an outage. It goes by what works, since stores and key services disagree on what their error
- * codes mean.
+ * Decides whether a failed read of a backup is a permanent loss or an outage. It tests which operations still work,
+ * because the error codes of stores and key services are inconsistent.
  *
  * <ul>
- *   <li>A key is lost if a fresh wrap and unwrap work, and the old unwrap fails again.
- *   <li>A file is bad if a listing lacks it, or all of its bytes arrive and fail their check.
+ *   <li>A key is lost if a fresh wrap and unwrap succeed, and the original unwrap fails again.
+ *   <li>A file is lost if it is not listed, or if all of its bytes arrive and fail verification.
  *   <li>Anything else is an {@link OutageException}.
  * </ul>
  */
@@ -33,14 +33,14 @@ public final class Evidence {
         T run() throws IOException;
     }
 
-    /** Takes a file's decrypted bytes. It may be called twice, and reports its own failures as an {@link OutageException}. */
+    /** Reads a file's decrypted bytes. May be called twice. Local failures must be an {@link OutageException}. */
     @FunctionalInterface
     interface Reader<T> {
         T read(InputStream content) throws IOException;
     }
 
     /**
-     * Runs an unwrap, whose failure has a {@link KeyServiceException} as its cause.
+     * Runs a call that unwraps a key, and classifies a failure whose cause is a {@link KeyServiceException}.
      *
      * @throws MissingKeyException if the key is lost
      */
@@ -68,7 +68,7 @@ public final class Evidence {
         }
     }
 
-    /** Runs a call whose failure can only be an outage, such as a listing. */
+    /** Runs a call, such as a listing, and reports any failure as an {@link OutageException}. */
     static <T> T reach(Call<T> call) throws OutageException {
         try {
             return call.run();
@@ -78,15 +78,15 @@ public final class Evidence {
     }
 
     /**
-     * Reads a file, a second time if need be.
+     * Reads a backup file, and retries once after a failure.
      *
-     * @throws UnreadableBackupException if it is bad, or its key is lost
+     * @throws UnreadableBackupException if the file is missing or corrupt, or its key is lost
      */
     static <T> T read(BackupStore store, BackupFile file, Reader<T> reader) throws IOException {
         return read(store, file, file.name(), reader);
     }
 
-    /** The same for a file that belongs to {@code owner}, such as its proof. */
+    /** Reads the file {@code name}, such as a proof, with one retry. A loss is reported against {@code owner}. */
     static <T> T read(BackupStore store, BackupFile owner, String name, Reader<T> reader) throws IOException {
         for (boolean isRepeat = false; ; isRepeat = true) {
             try (Transfer transfer = new Transfer(store, name)) {
@@ -111,7 +111,7 @@ public final class Evidence {
         }
         long arrivedBytes = transfer.drain();
         OptionalLong listedBytes = reach(() -> StoreListing.size(store, transfer.name));
-        // An empty mount point lacks every file.
+        // A completely empty store is probably an unmounted volume, so it does not prove that the file is lost.
         if (listedBytes.isEmpty() && !reach(() -> StoreListing.isEmpty(store))) {
             return new UnreadableBackupException(owner, "it is missing");
         }
@@ -127,7 +127,7 @@ public final class Evidence {
                 transfer.failure == null ? failure : transfer.failure);
     }
 
-    /** A file's bytes as the store has them. It remembers whether the store failed, which a decoder above it may hide. */
+    /** Streams a file's raw bytes, and records any failure of the store, which a decoding stream may hide. */
     private static final class Transfer extends InputStream {
         private final BackupStore store;
         private final String name;

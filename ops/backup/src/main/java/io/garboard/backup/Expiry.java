@@ -13,12 +13,12 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Deletes what {@link Retention} allows. That takes a listing of the whole store, so it runs rarely. Thread-safe. */
+/** Deletes the backups that {@link Retention} no longer keeps. Lists the whole store, so runs rarely. Thread-safe. */
 final class Expiry {
 
     private static final Logger LOG = LoggerFactory.getLogger(Expiry.class);
     private static final Duration WHILE_FAILING = Duration.ofHours(1);
-    /** Stands for the timeline that a full store may keep from starting. */
+    /** A placeholder timeline id, since a store that is out of space may prevent starting a real timeline. */
     private static final String NEXT_TIMELINE = "next";
 
     private final SavedMember member;
@@ -28,7 +28,7 @@ final class Expiry {
     private final TimelineKeeper keeper;
     private final Interval interval = new Interval();
 
-    /** Since when saving has been seen to fail at short intervals, so that the clock cannot have jumped. */
+    /** The start of the current run of failures. They were seen close together, which rules out a clock jump. */
     private Instant failingSince = Instant.MIN;
 
     private final Interval sinceFailure = new Interval();
@@ -41,7 +41,10 @@ final class Expiry {
         this.keeper = keeper;
     }
 
-    /** Full backups that are not {@code scheduled}, but due by size, can come many times a day. */
+    /**
+     * Applies retention after a full backup. Rate-limited unless {@code scheduled}, because full backups that are
+     * triggered by the size of the change files can occur many times a day.
+     */
     synchronized void afterFull(BackupFile saved, boolean scheduled) throws IOException, InterruptedException {
         if (scheduled || isOver(config.fullEvery())) {
             Catalog catalog = keeper.auditAll();
@@ -49,7 +52,7 @@ final class Expiry {
         }
     }
 
-    /** Saving fails, possibly because the store is full. This writes nothing to it. */
+    /** Applies retention while uploads fail, in case the store is out of space. Creates no files in the store. */
     synchronized void whileFailing() throws IOException, InterruptedException {
         Instant now = clock.instant();
         if (sinceFailure.isOver(WHILE_FAILING, now)) {
@@ -72,7 +75,7 @@ final class Expiry {
         }
         Duration extension = jumps(catalog, NEXT_TIMELINE, failingSince);
         if (!config.testEvery().isZero() && history.proofOf(newest).isEmpty()) {
-            // It may not restore, so it stays inside the window, which keeps the chain before it.
+            // The newest full backup is untested. Extend the retention window over it, to keep the previous chain.
             Duration age = Duration.between(newest.time(), now).plusSeconds(1);
             extension = Collections.max(
                     List.of(extension, age.minus(config.retention().all())));

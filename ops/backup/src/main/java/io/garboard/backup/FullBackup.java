@@ -17,9 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes a full backup when one is due, and then applies retention.
- *
- * <p>Confined to one thread, but for {@link #request}.
+ * Takes a full backup when one is due, and then applies retention. Confined to one thread, except where a method says
+ * otherwise.
  */
 final class FullBackup {
 
@@ -33,7 +32,7 @@ final class FullBackup {
     private final InstantSource clock;
     private final TimelineKeeper keeper;
     private final Expiry expiry;
-    /** {@code neededKeys} are the key encryption keys of its values. */
+    /** An uploaded full backup, and the key encryption keys that its values need. */
     record Saved(BackupFile file, List<String> neededKeys) {}
 
     private volatile @Nullable Saved lastSaved;
@@ -56,13 +55,13 @@ final class FullBackup {
         this.clock = clock;
     }
 
-    /** This member's latest full backup. Any thread. */
+    /** Returns the last full backup that this member uploaded, or null. Thread-safe. */
     @Nullable
     Saved lastSaved() {
         return lastSaved;
     }
 
-    /** Has everything saved now. Any thread. */
+    /** Requests an immediate full backup. Thread-safe. */
     CompletableFuture<BackupFile> request() {
         CompletableFuture<BackupFile> request = new CompletableFuture<>();
         requests.add(request);
@@ -83,9 +82,9 @@ final class FullBackup {
             if (asked.isEmpty() && !isDue(timeline.saved()) && !timeline.saved().isOutgrown(store)) {
                 return;
             }
-            // Also finds out whether the store is there, before the member reads all that it has.
+            // The audit also checks that the store is reachable, before the member scans all of its data.
             keeper.audit(timeline);
-            // The audit may have found a full backup that an earlier timeline has finished meanwhile.
+            // Check again: the audit may have found a full backup that the previous writer has just finished.
             boolean scheduled = !asked.isEmpty() || isDue(timeline.saved());
             if (!scheduled && !timeline.saved().isOutgrown(store)) {
                 return;
@@ -99,7 +98,7 @@ final class FullBackup {
         }
     }
 
-    /** Nothing is saved any more; whoever still waits is told. Any thread. */
+    /** Fails all pending backup requests at shutdown. Thread-safe. */
     void close() {
         fail(takeRequests(), new IOException("the member is shutting down"));
     }
@@ -121,11 +120,11 @@ final class FullBackup {
         }
         Instant last = chain.get(0).time();
         Instant now = clock.instant();
-        // After the clock was set back, the backup's age is unknown.
+        // A backup that is dated in the future has an unknown age, so a new one is due.
         return ClockOrder.isAhead(last, now) || !last.plus(config.fullEvery()).isAfter(now);
     }
 
-    /** A restore finds only what is listed. */
+    /** Throws if the store's listing omits an uploaded file, since no restore would find that file. */
     private void requireListed(BackupFile file) throws IOException {
         if (StoreListing.size(store, file.name()).isEmpty()) {
             throw new IOException(
@@ -134,7 +133,8 @@ final class FullBackup {
     }
 
     private BackupFile save(Timeline timeline) throws IOException, InterruptedException {
-        // Both before the state is read, which may take minutes: it includes everything acknowledged by this time.
+        // Read the clock and do a linearizable read before the snapshot, which may take minutes. The snapshot then
+        // includes every write that was acknowledged by this time.
         Instant now = clock.instant();
         var unused = member.revision();
         try (MemberState state = MemberState.after(member.service(), 0)) {

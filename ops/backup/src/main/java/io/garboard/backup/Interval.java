@@ -4,10 +4,7 @@ import java.time.Duration;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Since something was done last. If the clock is put back meanwhile, it is due, rather than late. Confined to one
- * thread.
- */
+/** Tracks when a periodic action is due. Setting the clock back makes it due at once. Not thread-safe. */
 final class Interval {
 
     private @Nullable Instant begin;
@@ -21,7 +18,7 @@ final class Interval {
         begin = now;
     }
 
-    /** It is due at once. */
+    /** Ends the interval early, so that {@link #isOver} returns true. */
     void end() {
         begin = null;
     }

@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks now and then whether all files that are kept can still be decrypted: a key that was retired since they
- * were made may have to come back while somebody has it. Confined to one thread, but for the figure.
+ * Periodically checks that the retained backups can still be decrypted, so that a key that was retired too early is
+ * noticed while it can still be recovered. Confined to one thread, except for {@link #unreadable()}.
  */
 final class KeyCheck {
 
@@ -39,7 +39,7 @@ final class KeyCheck {
         this.clock = clock;
     }
 
-    /** How many of the sampled files cannot be read any more. Any thread. */
+    /** Returns how many of the sampled files can no longer be decrypted. Thread-safe. */
     int unreadable() {
         return unreadable;
     }
@@ -53,7 +53,7 @@ final class KeyCheck {
             return;
         }
         Duration length = unreadable == 0 || every.compareTo(AFTER_TROUBLE) < 0 ? every : AFTER_TROUBLE;
-        // A gap may be a lost key that the probe has found.
+        // Check at once after a new gap in the backups, since StoreProbe may have found a lost key.
         long gaps = spool.gaps();
         if (gaps == seenGaps && !interval.isOver(length, clock.instant())) {
             return;
@@ -68,7 +68,7 @@ final class KeyCheck {
                     }
                 } catch (UnreadableBackupException e) {
                     if (!(e.getCause() instanceof MissingKeyException)) {
-                        // Retention may have deleted it since the listing. One bad file must not stop the check.
+                        // Retention may have deleted the file since the listing. One bad file must not stop the check.
                         LOG.warn("backup: {}", e.getMessage());
                     } else if (count++ == 0 || file.isFull()) {
                         LOG.error("backup: a retained file is no longer readable: {}", e.getMessage());
@@ -85,7 +85,10 @@ final class KeyCheck {
         interval.begin(clock.instant());
     }
 
-    /** A start checks only the oldest files of a large store, whose keys are the first to be removed. */
+    /**
+     * Returns the lineages to check. Unless {@code all} is set, a large store yields only its oldest files, whose keys
+     * are the first to be retired.
+     */
     private List<BackupHistory> histories(Timeline timeline, boolean all) throws IOException {
         BackupStore.Page oldest = store.listAfter("");
         boolean isWhole = oldest.resumeAfter().isEmpty();
@@ -97,11 +100,14 @@ final class KeyCheck {
                 .histories();
     }
 
-    /** Returns false if the file or its proof is archived. The other is still checked: small proofs often stay readable. */
+    /**
+     * Checks the keys of a backup file and of its self-test proof. Returns false if either is in archive storage. The
+     * other is still checked, since small proofs often stay readable.
+     */
     private boolean check(BackupHistory history, BackupFile file) throws IOException {
         boolean isChecked = true;
         if (store instanceof EncryptedStore) {
-            // Unwraps the key of the file.
+            // Opening the file unwraps its data key, so no content needs to be read.
             isChecked = readUnlessArchived(file, file.name(), content -> true);
         }
         Proof proof = history.keyringOf(file).orElse(null);

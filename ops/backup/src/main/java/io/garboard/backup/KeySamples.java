@@ -5,13 +5,16 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Picks files that between them use every backup key, so that not all of a week's change files have to be opened. */
+/** Selects a sample of backup files that covers every data key, so that a key check need not open all files. */
 final class KeySamples {
     private static final int ALL_UP_TO = 200;
 
     private KeySamples() {}
 
-    /** All of a few files; of many, the full backups and each timeline's first and last change file of each period. */
+    /**
+     * Returns all files of a short list. Otherwise returns the full backups, and each timeline's first and last change
+     * file of each half hour.
+     */
     static List<BackupFile> of(List<BackupFile> listed) {
         List<BackupFile> files = listed.stream().filter(file -> !file.isSpan()).toList();
         if (files.size() <= ALL_UP_TO) {
@@ -24,7 +27,7 @@ final class KeySamples {
                 samples.add(file);
                 continue;
             }
-            // By neighbours in the log: after a clock is set back, a period comes twice.
+            // Compare adjacent files instead of grouping them: after a clock is set back, a period occurs twice.
             if (previous == null || !period(previous).equals(period(file))) {
                 samples.add(file);
                 samples.add(Objects.requireNonNullElse(previous, file));

@@ -14,7 +14,7 @@ import java.util.zip.Deflater;
 import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
 
-/** What a member has, or has had since a revision, read by a thread that waits for it. Confined to that. */
+/** A blocking reader of a member's snapshot, or of its changes after a revision. Confined to one thread. */
 final class MemberState implements AutoCloseable {
 
     private static final int BUFFER_BYTES = 1 << 16;
@@ -27,12 +27,7 @@ final class MemberState implements AutoCloseable {
         stream = member.changesAfter(after, ready::release);
     }
 
-    /**
-     * Opens it, and waits until it begins.
-     *
-     * @param after 0 for everything
-     * @throws IOException if the member gives none
-     */
+    /** Opens the changes after a revision, or a full snapshot for 0, and waits for the first chunk. */
     static MemberState after(BackupService member, long after) throws IOException, InterruptedException {
         MemberState state = new MemberState(member, after);
         boolean done = false;
@@ -47,12 +42,12 @@ final class MemberState implements AutoCloseable {
         }
     }
 
-    /** Whether rows after that revision have been compacted: then there is nothing to write. */
+    /** Whether the requested changes have already been compacted, in which case there is nothing to write. */
     boolean isCompacted() {
         return first == null;
     }
 
-    /** The last one in it. */
+    /** Returns the last revision in the snapshot. */
     long revision() {
         return stream.revision();
     }
@@ -61,7 +56,7 @@ final class MemberState implements AutoCloseable {
         return Objects.requireNonNull(stream.info());
     }
 
-    /** Writes all of it, compressed, and returns the database's SHA-256, which is its last piece. */
+    /** Writes the gzipped snapshot, and returns the database's SHA-256, which is the snapshot's last chunk. */
     ByteString writeTo(OutputStream target) throws IOException, InterruptedException {
         GZIPOutputStream compressed = new FastGzip(target);
         ByteString last = ByteString.EMPTY;
@@ -73,7 +68,7 @@ final class MemberState implements AutoCloseable {
         return last;
     }
 
-    /** Null if there is no more, or if it has been compacted. */
+    /** Waits for the next chunk. Returns null at the end, or if the requested revisions have been compacted. */
     private @Nullable SnapshotResponse next() throws IOException, InterruptedException {
         while (true) {
             SnapshotResponse piece = stream.poll();
@@ -84,7 +79,7 @@ final class MemberState implements AutoCloseable {
             if (failure != null) {
                 throw new IOException("failed to take a snapshot of the member: " + failure.text());
             }
-            // A large state is read once before its first piece is there.
+            // No timeout: the member scans all of its data before it produces the first chunk.
             ready.acquire();
         }
     }
@@ -94,7 +89,7 @@ final class MemberState implements AutoCloseable {
         stream.close();
     }
 
-    /** At the default level, changes that compress slowly are compacted before they are saved. */
+    /** Uses gzip's fastest level. At the default level, backups can lag until unsaved revisions are compacted. */
     private static final class FastGzip extends GZIPOutputStream {
         FastGzip(OutputStream target) throws IOException {
             super(target, BUFFER_BYTES);

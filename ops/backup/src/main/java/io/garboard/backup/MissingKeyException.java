@@ -2,7 +2,7 @@ package io.garboard.backup;
 
 import java.io.IOException;
 
-/** What is encrypted cannot be read, since a key is not there; the message names it. */
+/** Thrown if a backup cannot be decrypted because the key service no longer has the key. The message names it. */
 public final class MissingKeyException extends IOException {
 
     private static final long serialVersionUID = 1;

@@ -1,9 +1,9 @@
 package io.garboard.backup;
 
 /**
- * A lineage in the store that the writer's cluster neither continues nor replaces.
+ * A lineage of backups in the store that this cluster neither continues nor replaces.
  *
- * @param isAhead whether it is this cluster's own past, and has writes that the cluster lost when it went back to older data
+ * @param isAhead whether this cluster wrote the lineage, and then lost some of its writes by reverting to older data
  */
 public record OtherLineage(String timeline, String description, String ownTimeline, boolean isAhead) {
 
@@ -11,7 +11,7 @@ public record OtherLineage(String timeline, String description, String ownTimeli
         BackupHistory other = catalog.history(timeline);
         BackupFile end = other.last();
         Ancestry theirs = catalog.ancestry(timeline);
-        // A clone also has writes that this cluster lacks, but made them while this cluster went on.
+        // A clone also has writes that this cluster lacks, but its backups overlap in time with this cluster's.
         boolean isAhead = end.history().clusterId() == clusterId
                 && catalog.files().stream()
                         .filter(catalog.ancestry(own)::includes)

@@ -2,7 +2,7 @@ package io.garboard.backup;
 
 import java.io.IOException;
 
-/** A failure that says nothing about a backup: the store, the key service or the local disk does not work. See {@link Evidence}. */
+/** A failure of the store, key service or local disk. The backup itself may be intact: see {@link Evidence}. */
 public final class OutageException extends IOException {
 
     private static final long serialVersionUID = 1;

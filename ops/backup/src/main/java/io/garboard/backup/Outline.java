@@ -14,27 +14,31 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shortens a listing, so that a member's memory follows the chains and not the files. Of the change files that follow each other within
- * one period, the first and the last stay, and a {@linkplain BackupFile#isSpan span} stands for the rest. Chains, gaps and keys look as
- * they do in the whole listing. Whoever reads or deletes a span lists its period again.
+ * Condenses the listing of a backup store, so that its memory does not grow with every change file. Of the consecutive
+ * change files in each half-hour period, it keeps the first and the last, and replaces the rest with a placeholder, the
+ * {@linkplain BackupFile#isSpan span}. Chains, gaps and keys are the same as in the complete listing. To read or delete
+ * a span's files, callers list its period again.
  */
 final class Outline {
 
-    /** Half of the time for which a writer keeps its data key, so that {@link KeySamples} meets every key. */
+    /** Half the lifetime of a backup data key, so that {@link KeySamples} covers every key. */
     private static final long PERIOD_SECONDS = Duration.ofMinutes(30).toSeconds();
 
     private final List<BackupFile> files = new ArrayList<>();
 
-    /** Change files after which no full backup has come for long enough. They include the newest chain. */
+    /** Change files that are not collapsed into spans yet, because they may belong to the newest backup chain. */
     private final ArrayDeque<BackupFile> recent = new ArrayDeque<>();
 
     private final TreeSet<Long> fullIndexes = new TreeSet<>();
     private final Map<String, Run> runs = new HashMap<>();
 
-    /** What has followed a change file that is in {@link #files}, or is that file if {@code isFirst}. */
+    /**
+     * A run of consecutive change files. The first is already in {@link #files}, and {@code span} covers those between
+     * it and {@code last}. {@code isFirst} means that the run has only one file.
+     */
     private record Run(@Nullable BackupFile span, BackupFile last, boolean isFirst) {}
 
-    /** Takes the files in the order of their names. */
+    /** Adds a file. Files must be added in name order. */
     void add(BackupFile file) {
         if (!file.isFull()) {
             recent.add(file);
@@ -104,7 +108,7 @@ final class Outline {
         return time.getEpochSecond() / PERIOD_SECONDS;
     }
 
-    /** The files that a span stands for, as far as the store still has them. */
+    /** Lists the change files that a span stands for, except those that have been deleted since. */
     static List<BackupFile> list(BackupStore store, BackupFile span) throws IOException {
         List<BackupFile> found = new ArrayList<>();
         StoreListing.forEach(
@@ -118,7 +122,7 @@ final class Outline {
         return found;
     }
 
-    /** Replaces the wanted spans by their files. */
+    /** Replaces each wanted span (a placeholder for a run of change files) with the files that it stands for. */
     static List<BackupFile> expand(BackupStore store, List<BackupFile> files, Predicate<BackupFile> wanted)
             throws IOException {
         List<BackupFile> expanded = new ArrayList<>();

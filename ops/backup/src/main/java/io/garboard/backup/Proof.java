@@ -8,13 +8,13 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * Says that a full file and the changes after it were restored, up to a revision, and were what the member had. A file
- * in the store whose name tells all; its content is the keyring that was needed.
+ * The record of a passed self-test: a full backup and its change files were restored up to a revision, and matched the
+ * member's data. It is stored as a file whose name holds these fields, and whose content is the required keyring.
  *
- * @param time when that was
- * @param fullTime of the full file
- * @param timeline of the last restored file
- * @param index likewise
+ * @param time when the test passed
+ * @param fullTime the time of the full backup
+ * @param timeline the timeline of the last restored file
+ * @param index the Raft index of the last restored file
  */
 public record Proof(Instant time, long revision, Instant fullTime, History history, String timeline, long index) {
     private static final Pattern NAME =
@@ -39,13 +39,13 @@ public record Proof(Instant time, long revision, Instant fullTime, History histo
                         Long.parseLong(Objects.requireNonNullElse(matcher.group(6), matcher.group(2)))));
     }
 
-    /** Its name in the store. */
+    /** Returns the proof's file name in the backup store. */
     public String name() {
         return BackupFile.text(time) + "_r" + revision + "_proven-from-" + BackupFile.text(fullTime) + "_" + history
                 + (timeline.equals(history.toString()) ? "" : "_tl-" + timeline + "_i" + index);
     }
 
-    /** Whether it is about what can be restored from this file on. */
+    /** Whether the self-test started from this full backup. */
     boolean isOf(BackupFile full) {
         return full.isFull() && full.time().equals(fullTime) && full.history().equals(history);
     }

@@ -10,18 +10,18 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.function.BiPredicate;
 
-/** Finds a cluster's newest chain without listing the files that are only retained. */
+/** Finds a cluster's newest full backup and its change files, if possible without listing the older backups. */
 final class RecentBackups {
 
-    /** A full backup is dated after a pass over all rows, so the change files that follow it can be dated earlier. */
+    /** How much earlier than a full backup its change files can be dated. The backup is dated after a long scan. */
     static final Duration MARGIN = Duration.ofHours(1);
 
     private RecentBackups() {}
 
     /**
-     * Lists ever further back, until the cluster's history has a full backup that is wanted.
+     * Lists progressively older files, until this cluster's backups include a full backup that matches {@code wanted}.
      *
-     * @param own see {@link SavedMember#ownTimelines}
+     * @param own the result of {@link SavedMember#ownTimelines}
      */
     static Catalog list(
             BackupStore store,
@@ -41,7 +41,7 @@ final class RecentBackups {
                 Catalog recent = Catalog.since(store, since.minus(MARGIN));
                 BackupHistory history = recent.history(own.get(own.size() - 1).getId());
                 if (history.files().stream().anyMatch(file -> ClockOrder.isAhead(file.time(), now))) {
-                    // The clock was set back, so the newest files can be anywhere.
+                    // The clock was set back, so the newest files may sort anywhere. List the whole store.
                     break;
                 }
                 if (history.lastFull(full -> !full.time().isBefore(since) && wanted.test(history, full))
@@ -53,7 +53,7 @@ final class RecentBackups {
         return Catalog.outline(store);
     }
 
-    /** Lists from the known files of a timeline on. Only a whole listing shows that one of them is missing. */
+    /** Lists from the oldest {@code known} file on. If one seems to be missing, lists the whole store to be sure. */
     static Catalog from(BackupStore store, String timeline, List<BackupFile> known, Instant now) throws IOException {
         Instant since = known.stream()
                 .map(BackupFile::time)

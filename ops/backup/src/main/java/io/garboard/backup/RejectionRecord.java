@@ -4,9 +4,8 @@ import io.garboard.spi.backup.BackupStore;
 import java.io.IOException;
 
 /**
- * Says that a restore setting was rejected. An empty file in the store, which outlives the members' volumes.
- *
- * @param setting identifies its ID and values
+ * Records that a self-managed cluster rejected a {@code restore} setting, as an empty file in the backup store, which
+ * outlives the members' volumes. {@code setting} identifies the setting's id and values.
  */
 public record RejectionRecord(String setting) {
 

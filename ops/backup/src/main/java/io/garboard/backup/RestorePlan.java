@@ -12,11 +12,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The files that a restore reads.
+ * The backup files that a restore reads.
  *
- * @param revision where it stops; the chain's last file may go beyond it
- * @param replaced the newest files of the histories whose place the restored cluster takes
- * @param warnings for the operator
+ * @param revision the revision to restore; the chain's last file may go beyond it
+ * @param replaced the newest file of each lineage that the restored cluster replaces
  */
 public record RestorePlan(
         RestoreTarget target,
@@ -26,10 +25,10 @@ public record RestorePlan(
         List<BackupFile> replaced,
         List<String> warnings) {
     /**
-     * Plans a restore. It never guesses between histories.
+     * Plans a restore. Fails rather than guess between lineages.
      *
-     * @param candidates the histories that may be meant; the ones that they replace are searched too
-     * @throws IOException if none has the target, several differ in it, or there is a gap
+     * @param candidates the lineages to search; the lineages that they replace are searched too
+     * @throws IOException if no lineage has the target, several have different states for it, or files are missing
      */
     public static RestorePlan of(Catalog catalog, List<BackupHistory> candidates, RestoreTarget target)
             throws IOException {
@@ -65,7 +64,7 @@ public record RestorePlan(
                 .warnOfSuccessors(catalog);
     }
 
-    /** The history itself if it has the target, or else the nearest ones that it replaces. */
+    /** Returns the lineage if it contains the target, or else the nearest replaced lineages that do. */
     private static List<BackupHistory> search(Catalog catalog, BackupHistory history, RestoreTarget target) {
         if (target.isIn(history)) {
             return List.of(history);
@@ -78,7 +77,7 @@ public record RestorePlan(
                 .toList();
     }
 
-    /** Histories agree on what lies before their fork. */
+    /** Whether all lineages restore the target from the same files, as they do before the point where they fork. */
     private static boolean agree(List<BackupHistory> sources, RestoreTarget target) {
         Set<List<BackupFile>> chains = new HashSet<>();
         try {
@@ -107,7 +106,7 @@ public record RestorePlan(
                 return warning("this is not the cluster's newest state: it was replaced by " + head.describe());
             }
         }
-        // A link is the only trace of a timeline whose files were all lost, or never arrived.
+        // If all files of a later timeline were lost or never uploaded, only its link file shows that it existed.
         return catalog.links().stream()
                 .filter(link -> link.parent().equals(end().timeline())
                         && link.index() >= end().index()
@@ -120,7 +119,7 @@ public record RestorePlan(
                 .orElse(this);
     }
 
-    /** Present if the time asked for lies after the history's last file: writes before that time may be missing. */
+    /** Returns a warning if the target time is after the last backup file, so that earlier writes may be missing. */
     public Optional<String> shortfall() {
         if (target instanceof RestoreTarget.AtTime at
                 && end().equals(history.last())
@@ -131,7 +130,7 @@ public record RestorePlan(
         return Optional.empty();
     }
 
-    /** For the lineage of the restored state. */
+    /** Returns the timelines that the restored cluster replaces, to be recorded in its replicated state. */
     public List<BackupTimeline> replacedTimelines() {
         return Stream.concat(Stream.of(end()), replaced.stream())
                 .map(file -> BackupTimeline.newBuilder()
@@ -146,7 +145,7 @@ public record RestorePlan(
         return BackupHistory.end(chain);
     }
 
-    /** With files in place of its chain's spans. */
+    /** Returns this plan with each {@linkplain Outline span} in its chain replaced by the actual change files. */
     public RestorePlan expanded(BackupStore store) throws IOException {
         Set<BackupFile> spans = chain.stream().filter(BackupFile::isSpan).collect(Collectors.toSet());
         if (spans.isEmpty()) {
@@ -176,9 +175,9 @@ public record RestorePlan(
     }
 
     /**
-     * The same point by way of other files.
+     * Returns a plan that reaches the same target without the unreadable file.
      *
-     * @throws IOException that names the file and the newest point before it, if there is no such way
+     * @throws IOException if there is none. The message names the file, and the newest restorable state before it
      */
     public RestorePlan avoiding(UnreadableBackupException failure) throws IOException {
         BackupHistory rest = history.only(file -> !file.equals(failure.file()));

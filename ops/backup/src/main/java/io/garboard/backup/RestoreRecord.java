@@ -12,10 +12,10 @@ import java.util.regex.Pattern;
 import org.slf4j.LoggerFactory;
 
 /**
- * Says that a self-managed member has restored a cluster that starts at a revision. An empty file in the store, written before that
- * cluster serves: if it is lost before its first backup, the next restore must still start above it.
+ * Records the revision at which a restored self-managed cluster starts, as an empty file in the backup store. It is
+ * written before the cluster serves, so that the next restore starts higher even if the cluster never saved a backup.
  *
- * @param id of the restore setting; empty for an automatic restore
+ * @param id the id of the restore setting; empty for an automatic restore
  */
 public record RestoreRecord(long revision, String id) {
 
@@ -30,7 +30,7 @@ public record RestoreRecord(long revision, String id) {
                 .toList();
     }
 
-    /** Whether the restored cluster, or one after it, has written a backup. No earlier one reaches its revision. */
+    /** Whether the restored cluster or a successor has a full backup. Older clusters never reach its revision. */
     public boolean isBackedUp(Catalog catalog) {
         return catalog.files().stream().anyMatch(file -> file.isFull() && file.revision() >= revision);
     }
@@ -39,7 +39,10 @@ public record RestoreRecord(long revision, String id) {
         return "restored_r" + revision + (id.isEmpty() ? "" : "_id-" + id);
     }
 
-    /** Which of these restores, all beyond the member's revision, has replaced its data and served clients since; empty if none has. */
+    /**
+     * Returns the latest restore that has replaced the member's data, and whose cluster has saved a backup since; empty
+     * if there is none. All {@code records} must be above the member's revision.
+     */
     public static Optional<RestoreRecord> superseding(
             BackupStore store, SavedMember member, List<RestoreRecord> records)
             throws IOException, InterruptedException {
@@ -48,7 +51,7 @@ public record RestoreRecord(long revision, String id) {
             return Optional.empty();
         }
         Catalog catalog = Catalog.outline(store);
-        // Data that an operator has restored, or that is still being backed up, is nobody's past.
+        // Data that an operator has restored, or whose lineage is still current, has not been superseded.
         boolean isCurrent = catalog.heads().stream().anyMatch(head -> timelines.stream()
                 .anyMatch(own -> catalog.continued(head.timeline()).includes(own.getId())));
         return records.stream()
@@ -62,7 +65,7 @@ public record RestoreRecord(long revision, String id) {
         }
     }
 
-    /** Fails unless the store would take a record. */
+    /** Checks that the store accepts writes, by creating and deleting an empty file. */
     public static void checkWritable(BackupStore store) throws IOException {
         String name = "probe_" + UUID.randomUUID();
         try (BackupStore.NewFile file = store.create(name)) {

@@ -5,19 +5,15 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The point of a history that is to be restored. */
+/** The state to restore from backups: the newest one, or the one at a revision or a time. */
 public sealed interface RestoreTarget {
-    /** Whether the point lies within the history, intact or not. */
+    /** Whether the target is within the lineage's range, even if files that it needs are missing. */
     boolean isIn(BackupHistory history);
 
-    /**
-     * Chooses the files.
-     *
-     * @throws IOException that names the gap, if they are not all there
-     */
+    /** Selects the files that restore this target. If some are missing, the IOException describes the gap. */
     RestorePlan plan(BackupHistory history) throws IOException;
 
-    /** The newest state that the store shows to have existed. */
+    /** The newest state that any backup file or self-test proof in the store refers to. */
     record Newest() implements RestoreTarget {
         @Override
         public boolean isIn(BackupHistory history) {
@@ -36,7 +32,7 @@ public sealed interface RestoreTarget {
         }
     }
 
-    /** The last state with this revision. */
+    /** The last backed-up state at this revision. Leases and users can change without a new revision. */
     record AtRevision(long revision) implements RestoreTarget {
         @Override
         public boolean isIn(BackupHistory history) {
@@ -98,12 +94,12 @@ public sealed interface RestoreTarget {
             if (!end.isFull()) {
                 requireCovered(plan);
             }
-            // Beyond the retention window only full backups are kept, so this is no fault.
+            // Only a warning: beyond the retention window, full backups are kept without their change files.
             return plan.warning("the store has no change files between " + end.time() + " (revision " + end.revision()
                     + ") and " + next.time() + " (revision " + next.revision() + "); restoring the earlier state");
         }
 
-        /** Fails if writes from before this time may be in a gap after the plan's end. */
+        /** Throws if writes from before the target time may be in a gap that follows the plan's last file. */
         public void requireCovered(RestorePlan plan) throws IOException {
             BackupFile next = afterGap(plan.history(), plan.end());
             if (next != null && next.revision() > plan.revision()) {
@@ -112,7 +108,7 @@ public sealed interface RestoreTarget {
             }
         }
 
-        /** The file after {@code end}, if no change file covers this time. */
+        /** Returns the file after {@code end} if the target time falls into a gap between them; otherwise null. */
         private @Nullable BackupFile afterGap(BackupHistory history, BackupFile end) {
             List<BackupFile> later =
                     history.only(file -> file.index() > end.index()).files();

@@ -16,13 +16,13 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * For how long what is kept. What the newest full file and all after it can restore is never superfluous, nor is the
- * newest that was restored as a test.
+ * Decides which backups expire. The newest full backup and its change files never expire, and neither do the files of
+ * the last passed self-test.
  *
- * @param all any revision
- * @param daily beyond that, the first full file of each day
- * @param weekly of each week
- * @param monthly of each month
+ * @param all how long every revision stays restorable
+ * @param daily how long the first full backup of each day is kept
+ * @param weekly how long the first full backup of each week is kept
+ * @param monthly how long the first full backup of each month is kept
  */
 public record Retention(Duration all, Duration daily, Duration weekly, Duration monthly) {
 
@@ -31,8 +31,8 @@ public record Retention(Duration all, Duration daily, Duration weekly, Duration 
     }
 
     /**
-     * The names of the files that the writer of a timeline may delete. It looks only at its own ancestors, and leaves
-     * alone what any other history that nothing descends from needs.
+     * Returns the names of the files that the writer of a timeline may delete. Only that timeline and its ancestors are
+     * considered, and files that another current lineage ({@link Catalog#heads}) needs are kept.
      */
     List<String> superfluous(Catalog store, String timeline, Instant now) {
         Instant keepFrom = now.minus(all);
@@ -71,7 +71,7 @@ public record Retention(Duration all, Duration daily, Duration weekly, Duration 
                 superfluous.add(proof.name());
             }
         }
-        // Links go last: without them, files that an interrupted run leaves would look like another history.
+        // Delete links last. Without them, the files left by an interrupted run would look like another lineage.
         Set<String> stored = Stream.concat(
                         left.files().stream().map(BackupFile::timeline),
                         keyrings.stream().map(Proof::timeline))
@@ -86,7 +86,10 @@ public record Retention(Duration all, Duration daily, Duration weekly, Duration 
         return superfluous;
     }
 
-    /** A replaced history expires once a later full backup covers the start of the window. */
+    /**
+     * Returns the files that restore every revision in the retention window. A replaced lineage expires once a later
+     * full backup covers the start of the window.
+     */
     private Set<BackupFile> windows(Catalog ancestors, String timeline, Instant now) {
         List<BackupHistory> histories = ancestors.histories();
         Instant covered = histories.stream()
@@ -106,7 +109,7 @@ public record Retention(Duration all, Duration daily, Duration weekly, Duration 
         return kept;
     }
 
-    /** From the last full backup before the window on, in log order. */
+    /** Returns the last full backup before the retention window and all later files, in Raft index order. */
     private List<BackupFile> window(BackupHistory history, Instant now) {
         Map<BackupFile, Instant> times = ClockOrder.latestTimes(history, now);
         return history.lastFull(full -> !times.getOrDefault(full, now).isAfter(now.minus(all)))
@@ -122,7 +125,7 @@ public record Retention(Duration all, Duration daily, Duration weekly, Duration 
                 .orElse(List.of());
     }
 
-    /** For each history by itself, so that an obsolete one cannot take the place of the live one's. */
+    /** Returns each period's first full backup per lineage, so an obsolete lineage cannot displace the live one. */
     private static List<BackupFile> firsts(
             List<BackupHistory> histories, Instant now, Duration keep, Function<LocalDate, Long> period) {
         return histories.stream()
@@ -130,7 +133,7 @@ public record Retention(Duration all, Duration daily, Duration weekly, Duration 
                 .toList();
     }
 
-    /** The first full file of each period within {@code keep}. */
+    /** Returns the first full backup of each period, among those that are younger than {@code keep}. */
     private static List<BackupFile> firsts(
             BackupHistory history, Instant now, Duration keep, Function<LocalDate, Long> period) {
         Map<BackupFile, Instant> times = ClockOrder.latestTimes(history, now);

@@ -5,14 +5,14 @@ import java.util.Optional;
 import java.util.stream.LongStream;
 
 /**
- * How far a restore has to raise the revision for watchers to list again.
+ * Computes how far a restore must raise the revision, so that watching clients relist.
  *
  * @param restored the revision that is restored
- * @param highest of any history in the store. A restored cluster has another id, but the same clients
+ * @param highest the highest revision of any cluster in the store: a restored cluster has a new id but the same clients
  */
 public record RevisionBump(long restored, long highest) {
 
-    /** Covers the writes that no backup has. */
+    /** Extra revisions to cover the writes that clients have seen, but that are in no backup. */
     private static final long MARGIN = 1_000_000_000;
 
     public static RevisionBump of(Catalog catalog, long restored) {
@@ -24,19 +24,22 @@ public record RevisionBump(long restored, long highest) {
                         .reduce(restored, Math::max));
     }
 
-    /** The same, also beyond restored clusters that may have served clients and wrote no backup. */
+    /** Considers the backups and also earlier restores, whose clusters may have served without saving a backup. */
     public static RevisionBump of(Catalog catalog, List<RestoreRecord> records, long restored) {
         long highest = of(catalog, restored).highest;
         return new RevisionBump(
                 restored, records.stream().mapToLong(RestoreRecord::revision).reduce(highest, Math::max));
     }
 
-    /** To a multiple of the margin, so that machines agree even if a few more files arrive between their restores. */
+    /**
+     * Returns the bump for {@code --bump-revision auto}. The new revision is a multiple of the margin, so that members
+     * agree on it even if a few more files arrive between their restores.
+     */
     public long auto() {
         return (highest / MARGIN + 2) * MARGIN - restored;
     }
 
-    /** Present if a bump by so many revisions falls short. */
+    /** Returns a warning if a nonzero bump does not raise the revision above all that clients may have seen. */
     public Optional<String> warning(long revisions) {
         if (revisions == 0 || restored + revisions > highest) {
             return Optional.empty();

@@ -12,11 +12,14 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** What the store holds of the history being written, from its newest full backup on. The metrics' source. Any thread. */
+/** The backup writer's view of its newest full backup and later change files. Feeds the metrics. Thread-safe. */
 final class SavedChain {
-    /** A restore reads at most so many times its full backup in change files. Full backups then add a quarter to the store. */
+    /**
+     * A new full backup is due when the change files exceed this multiple of the last one's size. This bounds the work
+     * of a restore, and such full backups add a quarter to the store's size.
+     */
     private static final int CHANGES_PER_FULL = 4;
-    /** Less than this restores in seconds. */
+    /** Change files below this total size restore in seconds, so they never trigger a full backup. */
     private static final long CHANGE_BYTES_MIN = 32L << 20;
 
     private final Map<BackupFile, Long> sizes = new HashMap<>();
@@ -24,15 +27,15 @@ final class SavedChain {
     private final Set<BackupFile> unreadable = new HashSet<>();
     private List<BackupFile> chain = List.of();
 
-    /** A full backup is due until the store has one of at least this index. */
+    /** A full backup is due until the store has one with at least this Raft index. */
     private long requiredFullIndex;
 
     private @Nullable BackupFile rejectedFull;
 
-    /** Of the newest file that the store has ever had. */
+    /** The Raft index of the newest file that was ever seen in the store, even if it is missing now. */
     private long newestIndex;
 
-    /** When the member's state was last seen to be that of the newest file. */
+    /** When the newest backup file was last confirmed to match the member's state. */
     private Instant confirmed = Instant.EPOCH;
 
     private boolean auditPending;
@@ -41,7 +44,7 @@ final class SavedChain {
 
     private boolean outgrown;
 
-    /** The store has taken a file that holds everything up to {@code asOf}. */
+    /** Records an uploaded file, with which all writes up to {@code asOf} are backed up. */
     synchronized void add(BackupFile file, Instant asOf, long sizeBytes) {
         sizes.put(file, sizeBytes);
         replace(List.of(), List.of(file));
@@ -50,17 +53,17 @@ final class SavedChain {
         }
     }
 
-    /** Changes may follow this full backup from now on, so it is retried until one arrives. */
+    /** Keeps a full backup due until this one or a later one is stored, since change files may now depend on it. */
     synchronized void expect(BackupFile full) {
         requiredFullIndex = full.index();
     }
 
-    /** Has the chain's full backup replaced, however often the upload fails. */
+    /** Requests a new full backup. The request stays in effect until an upload succeeds. */
     synchronized void requireFull() {
         rejectedFull = chain.isEmpty() ? null : chain.get(0);
     }
 
-    /** The same for a given full backup, which may have been replaced already. */
+    /** Requests a new full backup to replace {@code full}, unless a newer one already exists. */
     synchronized void reject(BackupFile full) {
         rejectedFull = full;
     }
@@ -73,7 +76,7 @@ final class SavedChain {
         return List.copyOf(files);
     }
 
-    /** Takes a listing in place of what was known before it began. Files uploaded meanwhile stay. */
+    /** Replaces the files known before a listing with the listed ones. Files uploaded in the meantime are kept. */
     synchronized void replace(List<BackupFile> known, List<BackupFile> listed) {
         known.forEach(files::remove);
         files.addAll(listed);
@@ -92,7 +95,7 @@ final class SavedChain {
         weighed = false;
     }
 
-    /** Whether the change files have outgrown their full backup. Asks the store for the sizes of other writers' files. */
+    /** Whether the change files are large enough to warrant a new full backup. Asks the store for unknown sizes. */
     boolean isOutgrown(BackupStore store) throws IOException {
         List<BackupFile> unknown;
         synchronized (this) {
@@ -116,14 +119,17 @@ final class SavedChain {
         }
     }
 
-    /** Nothing has changed since a file was captured. That counts only once the store has it. */
+    /** Records that nothing has changed since a file was captured. Ignored until the file is in the store. */
     synchronized void confirm(BackupFile captured, Instant now) {
         if (captured.index() <= newestIndex && !auditPending) {
             confirmed = now;
         }
     }
 
-    /** An idle cluster uploads nothing, so only the audit can show that the store is gone. */
+    /**
+     * Sets whether the store must be listed again. While that is pending, {@link #confirm} has no effect: an idle
+     * cluster uploads nothing, so only a listing reveals that the store is gone.
+     */
     synchronized void auditPending(boolean pending) {
         auditPending = pending;
     }
@@ -132,12 +138,12 @@ final class SavedChain {
         return auditPending;
     }
 
-    /** The self-test failed on this file, or its key is gone. */
+    /** Marks a file as not restorable, because a self-test failed on it or its key is lost. */
     synchronized void distrust(BackupFile file) {
         unreadable.add(file);
     }
 
-    /** The self-test passed on these files. */
+    /** Marks files as restorable again, after a self-test has passed on them. */
     synchronized void trust(List<BackupFile> restored) {
         restored.forEach(unreadable::remove);
     }
@@ -146,12 +152,15 @@ final class SavedChain {
         return chain;
     }
 
-    /** Whether the chain reaches the newest file. */
+    /** Whether the files from the full backup to the newest known file have no gap. */
     synchronized boolean isComplete() {
         return !chain.isEmpty() && BackupHistory.end(chain).index() == newestIndex;
     }
 
-    /** Also after a re-encryption, so that the newest chain holds no cleartext and needs no old data key. */
+    /**
+     * Whether a full backup is needed: after a gap, on request, or after a re-encryption, so that the newest backups
+     * hold no plaintext and need no old data key.
+     */
     synchronized boolean needsFull() {
         return !isComplete()
                 || chain.get(0).equals(rejectedFull)
@@ -165,7 +174,7 @@ final class SavedChain {
         return restorable().map(BackupFile::revision).orElse(0L);
     }
 
-    /** Up to when everything can be restored; 1970 if nothing can. */
+    /** Returns the time up to which all writes can be restored; {@link Instant#EPOCH} if none can. */
     synchronized Instant time() {
         return restorable()
                 .map(end -> end.index() == newestIndex ? confirmed : end.time().minusSeconds(1))

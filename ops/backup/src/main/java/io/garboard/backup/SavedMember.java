@@ -20,19 +20,18 @@ import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
 
 /**
- * The member whose state is saved.
+ * Blocking access to the member that is backed up.
  *
- * @param newHistory a file that was written when the state was created or restored; may be missing
- * @param changes an empty directory for changes that wait for the store
+ * @param newHistory a marker file that was written when the member's data was created or restored; may be missing
+ * @param changes an empty directory for change files that await upload
  */
 public record SavedMember(BackupService service, long clusterId, Path newHistory, Path changes) {
 
-    /** The revision of the cluster, which the member has reached when this returns. */
+    /** Returns the cluster's revision by a linearizable read, so the member has applied it on return. */
     long revision() throws IOException, InterruptedException {
         return await(service::revision);
     }
 
-    /** What it hashes to now. */
     HashKVResponse hashKv() throws IOException, InterruptedException {
         return await(service::hashKv);
     }
@@ -41,22 +40,25 @@ public record SavedMember(BackupService service, long clusterId, Path newHistory
         return await(callback -> service.mark(mark, callback));
     }
 
-    /** Reads the lineage as this member has applied it. Needs no quorum. */
+    /** Reads the list of backup timelines from this member's applied state. Needs no quorum. */
     BackupLineage lineage() throws IOException, InterruptedException {
-        // No row comes after this revision, so only the small tables are read.
+        // Request the changes after the highest possible revision, so that only the unversioned tables are read.
         try (MemberState state = MemberState.after(service, Long.MAX_VALUE - 1)) {
             return state.info().lineage();
         }
     }
 
-    /** The timelines of this member's own log that have captured a file, oldest first. */
+    /** Returns this cluster's timelines since its bootstrap or restore that have captured a file, oldest first. */
     List<BackupTimeline> ownTimelines() throws IOException, InterruptedException {
         return lineage().getTimelinesList().stream()
                 .filter(timeline -> !timeline.getRestored() && timeline.getIndex() > 0)
                 .toList();
     }
 
-    /** The most recently written lineage that has this member's last backup, and so is no abandoned branch. Needs no quorum. */
+    /**
+     * Returns the most recently written lineage that contains this member's last backup, and is therefore not an
+     * abandoned branch. Needs no quorum.
+     */
     public Optional<BackupHistory> continuationIn(BackupStore store) throws IOException, InterruptedException {
         List<BackupTimeline> own = ownTimelines();
         if (own.isEmpty()) {
@@ -69,7 +71,10 @@ public record SavedMember(BackupService service, long clusterId, Path newHistory
                 .findFirst();
     }
 
-    /** No backup from before this time is of this state. To the second, as times in names are. */
+    /**
+     * Returns when the member's data was created or restored, so any older backup is of other data. Truncated to
+     * seconds, like the times in file names.
+     */
     Instant created() throws IOException {
         return Files.notExists(newHistory)
                 ? Instant.MIN

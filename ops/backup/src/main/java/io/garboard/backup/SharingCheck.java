@@ -7,7 +7,10 @@ import java.time.InstantSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Finds out whether this member's store shows what another member has saved. One thread steps, and any asks. */
+/**
+ * Checks that this member sees the same backup store as the backup writer. Only one thread may call {@link #step}; the
+ * other methods are thread-safe.
+ */
 final class SharingCheck {
 
     private static final Logger LOG = LoggerFactory.getLogger(SharingCheck.class);
@@ -27,17 +30,17 @@ final class SharingCheck {
         this.clock = clock;
     }
 
-    /** The writer's newest full backup; empty if none is known. */
+    /** Sets the name of the file to look for: the backup writer's newest full backup, or empty if unknown. */
     void expect(String name) {
         reported = name;
     }
 
-    /** The reported file that the store lacks; empty if there is none. */
+    /** Returns the name of the writer's full backup if this member's store lacks it; otherwise empty. */
     String missing() {
         return missing;
     }
 
-    /** Once for each full backup, and again while it is missing: NFS shows new files late. */
+    /** Looks up each reported full backup once, and retries while it is missing, since NFS shows new files late. */
     void step() {
         String name = reported;
         if (name.isEmpty() || (name.equals(checked) && missing.isEmpty()) || !isDue(name)) {
@@ -48,7 +51,7 @@ final class SharingCheck {
             missing = StoreListing.size(store, name).isPresent() ? "" : name;
             checked = name;
         } catch (IOException e) {
-            // The writer reports an outage.
+            // Only logged at debug level, because the backup writer reports store outages.
             LOG.debug("backup: cannot look for the writer's full backup: {}", e.toString());
             checked = "";
         }

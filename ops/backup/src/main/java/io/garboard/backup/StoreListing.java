@@ -12,15 +12,15 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.function.Consumer;
 
-/** Lists parts of a store, a page at a time. Names begin with their time, so a period is a range of names. */
+/** Lists parts of a backup store page by page. Names start with a timestamp, so a time range is a name range. */
 final class StoreListing {
 
-    /** Sorts after every name. */
+    /** A string that sorts after every file name, for use as an upper bound. */
     static final String END = "~";
 
     private StoreListing() {}
 
-    /** Visits the files between two names. */
+    /** Visits the files whose names sort strictly between {@code after} and {@code before}. */
     static void forEach(BackupStore store, String after, String before, Consumer<StoredFile> visitor)
             throws IOException {
         String position = after;
@@ -39,7 +39,7 @@ final class StoreListing {
         return names;
     }
 
-    /** Empty if the listing lacks this file. */
+    /** Returns a file's size in bytes according to the store's listing, or empty if it is not listed. */
     static OptionalLong size(BackupStore store, String name) throws IOException {
         List<StoredFile> found = new ArrayList<>();
         forEach(store, name.substring(0, name.length() - 1), name + END, found::add);

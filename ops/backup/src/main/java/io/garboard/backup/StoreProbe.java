@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks between audits that the newest files can still be opened and that the key service still has their keys. An upload
- * succeeds without either: into an empty mount point, or with a cached data key. Confined to one thread.
+ * Checks that the newest backup files can still be opened, and that the key service still has their keys. A successful
+ * upload proves neither: it may go to an empty mount point, or use a cached data key. Confined to one thread.
  */
 final class StoreProbe {
 
@@ -22,7 +22,7 @@ final class StoreProbe {
 
     private static final int CHANGE_INTERVALS_PER_PROBE = 3;
 
-    /** For more files than this, a listing is cheaper. */
+    /** The most change files that one probe opens. For more, listing the store is cheaper. */
     private static final int FILES_MAX = 16;
 
     private final ChangeSpool spool;
@@ -31,7 +31,7 @@ final class StoreProbe {
     private final InstantSource clock;
     private final Interval interval = new Interval();
 
-    /** Opened again by the next probe: if it is gone, the store has been swapped. */
+    /** The newest probed file. The next probe opens it again, to detect that the store has been swapped. */
     private @Nullable BackupFile newest;
 
     private @Nullable BackupFile full;
@@ -61,7 +61,7 @@ final class StoreProbe {
             try {
                 check(encrypted, keys, saved, chain.get(0));
             } catch (IOException e) {
-                // The outage stays listed until a probe of the same files passes.
+                // Retry the same files, so that the outage is reported until they pass.
                 interval.end();
                 newest = probed;
                 throw e;
@@ -71,7 +71,7 @@ final class StoreProbe {
 
     private void check(EncryptedStore encrypted, Set<FileKey> keys, SavedChain saved, BackupFile first)
             throws IOException {
-        // First, since the previous service may be gone for good.
+        // Do this before checking the keys, which would keep failing if the previous key service is gone.
         if (fullKey != null && first.equals(full) && encrypted.needsPreviousService(fullKey)) {
             saved.reject(first);
             LOG.info(
@@ -116,7 +116,7 @@ final class StoreProbe {
                 }
             }
         } catch (IOException e) {
-            // The audit tells a lost file from an outage, and reports either.
+            // Leave it to TimelineKeeper's audit, which distinguishes a lost file from an outage, and reports both.
             LOG.debug("backup: probe failed: {}", e.toString());
             saved.auditPending(true);
         }

@@ -18,7 +18,7 @@ final class StoreWorker implements Closeable {
     private volatile Closeable resource = () -> {};
     private boolean closed;
 
-    /** A failed call may have moved part of a chunk, so continuing would skip or repeat bytes. */
+    /** The first failure, which fails all later calls: continuing a partial chunk would skip or repeat bytes. */
     private @Nullable IOException failed;
 
     StoreWorker(TimedCalls calls, String storeType, String action, Duration timeout) throws IOException {
@@ -77,7 +77,7 @@ final class StoreWorker implements Closeable {
         }
         closed = true;
         try {
-            // Not a method reference: a stuck call may still set the field.
+            // A lambda, not a method reference: a hung open() may still replace the resource field.
             worker.finish(timeout, IOException.class, () -> resource.close());
         } catch (TimeoutException | InterruptedException e) {
             throw failure(e);

@@ -16,10 +16,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Restores the newest chain when the {@link TestSchedule} says so, and compares it with the member: its HashKV at some revision
- * first, and then, once the store has that revision, the same of what comes out. An outage only puts the test off.
- *
- * <p>Confined to one thread, but for the figures.
+ * Runs the backup self-test when the {@link TestSchedule} says so. It takes the member's HashKV, waits until that
+ * revision is backed up, restores it, and compares the hashes. An outage only postpones the test. Confined to one
+ * thread, except for {@link #provenTime} and {@link #failures()}.
  */
 public final class TestRestore {
 
@@ -27,38 +26,41 @@ public final class TestRestore {
 
     private static final Duration LOOK_AGAIN = Duration.ofMinutes(10);
 
-    /** An outage can show at the end of a long restore. Repeating that takes a tenth of the time at most. */
+    /**
+     * The pause after an outage, as a multiple of the failed attempt's duration. A long restore can fail at its very
+     * end, so this limits retries to a tenth of the time.
+     */
     private static final int PAUSE_PER_ATTEMPT = 9;
 
     /**
-     * What came out of a restore.
+     * The result of a test restore.
      *
-     * @param keyring what it takes beside the files to read all values, see {@link Restorer#unwrap}; empty if nothing
+     * @param keyring the keyring that decrypts the values, for {@link Restorer#unwrap}; empty if none is needed
      */
     public record Restored(int hashKv, ByteString keyring) {}
 
-    /** Restores somewhere aside, and throws away what comes out. */
+    /** Restores backups into temporary storage, and discards the restored data. */
     public interface Restorer {
 
         /**
-         * Restores.
+         * Restores a plan and hashes the result.
          *
-         * @param compactRevision for the hash, as if compacted there; not before the first file's
-         * @return empty if there is no room to restore it in
-         * @throws OutageException if that says nothing about the files
-         * @throws IOException if it cannot be restored, or its values not be decrypted
+         * @param compactRevision the compaction revision to assume for the hash; not below that of the first file
+         * @return empty if there is not enough disk space
+         * @throws OutageException if the store, the key service or the local disk fails
+         * @throws IOException if the files cannot be restored, or their values cannot be decrypted
          */
         Optional<Restored> restore(RestorePlan plan, long compactRevision) throws IOException;
 
         /**
-         * Unwraps the keyring that came with a backup, and throws that away too.
+         * Checks that a backup's keyring can be unwrapped, and discards the keys.
          *
-         * @throws MissingKeyException if that cannot be done any more
+         * @throws MissingKeyException if its key encryption key is lost
          */
         void unwrap(ByteString keyring) throws IOException;
     }
 
-    /** What the member has, to be compared once the store has it too. */
+    /** A pending test: the full backup to start from, and the member's hash that the restored data must match. */
     private record Expected(BackupFile full, HashKVResponse hash) {}
 
     private final SavedMember member;
@@ -75,14 +77,14 @@ public final class TestRestore {
 
     private FullBackup.@Nullable Saved seenFull;
 
-    /** Reported until the test is tried again. */
+    /** The outage that ended the last attempt. Each step rethrows it until the test is retried. */
     private @Nullable OutageException outage;
 
     private final Interval sinceOutage = new Interval();
     private Duration outagePause = Duration.ZERO;
 
     private @Nullable Expected expected;
-    /** Whether the last one differed: then everything has been saved anew since. */
+    /** Whether the last test failed, in which case a new full backup has been requested. */
     private boolean differed;
 
     private volatile long failures;
@@ -105,12 +107,12 @@ public final class TestRestore {
         this.schedule = new TestSchedule(member, store, config);
     }
 
-    /** When a backup was last restored and found equal, by whichever member; 1970 if none was. Any thread. */
+    /** Returns when a test last passed on any member; {@link Instant#EPOCH} if none is known. Thread-safe. */
     Instant provenTime() {
         return schedule.provenTime();
     }
 
-    /** How often what came out was not what the member had, or nothing came out. Any thread. */
+    /** Returns how many tests have failed, by a hash mismatch or a failed restore. Thread-safe. */
     long failures() {
         return failures;
     }
@@ -171,7 +173,7 @@ public final class TestRestore {
         return RecentBackups.from(store, timeline.id(), known, clock.instant()).history(timeline.id());
     }
 
-    /** Null if there is nothing to be tested now. */
+    /** Starts a test by taking the member's hash. Returns null if no test is due. */
     private @Nullable Expected next(Timeline timeline, FullBackup.@Nullable Saved own, Instant now)
             throws IOException, InterruptedException {
         BackupFile full = list(timeline).lastFull(file -> true).orElse(null);
@@ -184,11 +186,11 @@ public final class TestRestore {
                 : null;
     }
 
-    @SuppressWarnings("NonAtomicVolatileUpdate") // one writer
+    @SuppressWarnings("NonAtomicVolatileUpdate") // only one thread writes the counter
     private void fail(Timeline timeline, String reason) {
         failures++;
         LOG.error("backup: restore test failed: {}", reason);
-        // Not after every failure: a full backup is tested at once, and may not cure the cause.
+        // Rate-limit new full backups: each is tested at once, and may fail for the same reason.
         if (!differed || replacements.isOver(config.testEvery(), clock.instant())) {
             replacements.begin(clock.instant());
             timeline.saved().requireFull();
@@ -209,7 +211,8 @@ public final class TestRestore {
         } catch (OutageException e) {
             throw e;
         } catch (IOException e) {
-            // Retention may have deleted it after a later full backup, which is tested next.
+            // Not a failure if a later full backup exists, since retention may have deleted the tested one. The later
+            // one is tested next.
             if (list(timeline)
                     .lastFull(full -> full.compareTo(wanted.full()) > 0)
                     .isEmpty()) {

@@ -10,8 +10,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says when a self-test is due: once in each {@code test} interval, whichever member ran the last one. A new full backup is tested at
- * once only after a loss or a change of keys. Confined to one thread, but for {@link #provenTime}.
+ * Decides when a backup self-test is due: once per {@code test} interval, whichever member ran the last one. A new full
+ * backup is tested at once only after a gap or a key change. Confined to one thread, except for {@link #provenTime}.
  */
 final class TestSchedule {
 
@@ -25,7 +25,7 @@ final class TestSchedule {
     private volatile @Nullable Proven proven;
     private @Nullable Timeline loadedFor;
 
-    /** The newest full backup that needs no test of its own. */
+    /** The newest full backup that needs no immediate test, because it or one with the same keys has passed. */
     private @Nullable BackupFile covered;
 
     private long testedGaps;
@@ -36,13 +36,13 @@ final class TestSchedule {
         this.config = config;
     }
 
-    /** 1970 if there is no proof. Any thread. */
+    /** Returns when a test last passed; {@link Instant#EPOCH} if none is known. Thread-safe. */
     Instant provenTime() {
         Proven last = proven;
         return last == null ? Instant.EPOCH : last.proof().time();
     }
 
-    /** Another member writes the backups, and may test them. */
+    /** Drops the cached test result, because another member may now write and test the backups. */
     void forget() {
         proven = null;
         loadedFor = null;
@@ -88,7 +88,7 @@ final class TestSchedule {
                         now,
                         (recent, full) -> recent.proofOf(full).isPresent())
                 .history(timeline.id())
-                // A proof from the future would put off the next test, and its alert.
+                // Ignore proofs that are dated in the future, which would postpone the next test and its alert.
                 .provenBy(now);
         Proven found = history.newestProof()
                 .map(proof -> new Proven(proof, history.chainOf(proof).get(0)))
@@ -116,7 +116,7 @@ final class TestSchedule {
                                             keyring -> RestoredEncryption.neededKeys(
                                                     EncryptionState.parseFrom(keyring)))));
         } catch (IOException e) {
-            // The test finds out what is wrong.
+            // Assume different keys. That triggers a self-test, which diagnoses the failure.
             return false;
         }
     }

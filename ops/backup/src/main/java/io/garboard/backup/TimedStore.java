@@ -10,14 +10,14 @@ import java.util.List;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Gives every call of a store a deadline. Files move in chunks with one deadline each, so a trickle times out too. As with a
- * lost response, a commit or a delete that timed out may still take effect. Thread-safe.
+ * Gives every call to a backup store a timeout. Files are transferred in chunks with one timeout each, so a very slow
+ * transfer also times out. A commit or delete that has timed out may still take effect. Thread-safe.
  */
 final class TimedStore implements BackupStore {
 
     private static final int CHUNK_BYTES = 256 << 10;
 
-    /** A commit may have to fsync or upload the whole file, so it gets one more timeout for each so many bytes. */
+    /** A commit may fsync or upload the whole file, so it gets one extra timeout period per this many bytes. */
     private static final long COMMIT_BYTES_PER_TIMEOUT = 1L << 30;
 
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
@@ -76,7 +76,7 @@ final class TimedStore implements BackupStore {
     @Override
     public void close() throws IOException {
         try {
-            // Not subject to the limit on stuck threads: closing may be what releases them.
+            // A new TimedCalls bypasses the limit on hung threads, since closing the store may release them.
             new TimedCalls("backup-store-close").worker().finish(CLOSE_TIMEOUT, IOException.class, store);
         } catch (TimeoutException e) {
             throw new IOException("backup store '" + type + "' did not close: " + e.getMessage(), e);
@@ -85,7 +85,7 @@ final class TimedStore implements BackupStore {
         }
     }
 
-    /** Copies into its own buffer: a stuck call must not hold the caller's array. */
+    /** Uploads from a private buffer, so that a call that has timed out cannot still read the caller's array. */
     private static final class Upload extends NewFile {
 
         private final StoreWorker worker;

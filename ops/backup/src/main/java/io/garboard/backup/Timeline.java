@@ -9,12 +9,12 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One member's uninterrupted turn at writing backups. Its id is random, so it has a single writer whatever was cloned
- * or restored. Each file is marked in the replicated state before it is uploaded; the next writer continues exactly the
- * files that its own state lists. Any thread.
+ * One member's uninterrupted period of writing backups. Its id is random, so it has a single writer even if the cluster
+ * is cloned or restored. Each file is recorded in the replicated state by a {@link BackupMark} before its upload, and
+ * the next writer continues only from files that its own state lists. Thread-safe.
  */
 final class Timeline {
-    /** Starts the id of a timeline that is written while some member runs a release without marks. */
+    /** The id prefix of a timeline that is written while some member's release lacks {@link BackupMark}. */
     static final String UNMARKED = "u";
 
     private final String id;
@@ -47,16 +47,16 @@ final class Timeline {
         return saved;
     }
 
-    /** Whether another timeline has to start: a different member has started one, or marks have become possible. */
+    /** Whether a new timeline is needed: another member started one, or {@link BackupMark} became available. */
     boolean hasEnded() {
         return ended || (id.startsWith(UNMARKED) && member.service().canMark());
     }
 
     /**
-     * Names a captured state.
+     * Returns the backup file name for a captured state.
      *
-     * @param now after the capture. It is rounded up, so that a restore to a time includes no later write
-     * @param parent null for a full backup
+     * @param now a time after the capture. It is rounded up, so that a restore to a time includes no later write
+     * @param parent the preceding file; null for a full backup
      */
     BackupFile file(Instant now, MemberState state, @Nullable BackupFile parent) {
         return new BackupFile(
@@ -70,7 +70,7 @@ final class Timeline {
                 BackupFile.Keys.of(state.info().encryption()));
     }
 
-    /** Whether this is still the cluster's timeline. If not, it ends. */
+    /** Whether this is still the cluster's latest timeline. If not, marks it as ended. */
     boolean isLatestIn(BackupLineage lineage) {
         if (!id.startsWith(UNMARKED) && !latest(lineage).equals(id)) {
             ended = true;
@@ -78,7 +78,7 @@ final class Timeline {
         return !ended;
     }
 
-    /** Without marks, only the store shows that another writer has taken over in between. */
+    /** Ends an {@link #UNMARKED} timeline if the store shows a successor, which is its only sign of a new writer. */
     void endIfSucceeded(Catalog catalog) {
         if (id.startsWith(UNMARKED)
                 && catalog.links().stream().anyMatch(link -> link.parent().equals(id))) {

@@ -14,19 +14,19 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
-/** The timelines that a new timeline descends from, and the links that say so in the store. Thread-safe. */
+/** Finds the timelines that a new timeline descends from, and writes their {@link TimelineLink}s. Thread-safe. */
 final class TimelineAncestors {
-    /** For how long the previous writer of an unmarked history may go on: nothing fences it. */
+    /** How long the previous writer may keep uploading. Nothing fences a {@link Timeline#UNMARKED} timeline. */
     private static final Duration HANDOVER = Duration.ofMinutes(5);
 
     private final SavedMember member;
     private final String id;
     private final Instant started;
 
-    /** From the replicated lineage, newest first. */
+    /** The ancestors that the replicated state records, newest first. */
     private final List<BackupTimeline> proven;
 
-    /** Timelines that were seen ahead of the member. They are another's, even after the member overtakes them. */
+    /** Timelines seen above the member's revision. They belong to another cluster, even if the member catches up. */
     private final Set<String> foreign = ConcurrentHashMap.newKeySet();
 
     private TimelineAncestors(SavedMember member, String id, Instant started, List<BackupTimeline> proven) {
@@ -57,8 +57,8 @@ final class TimelineAncestors {
     }
 
     /**
-     * The unmarked histories that are taken for this cluster's own from before an upgrade. That cannot be proven, so they
-     * are replaced and never continued.
+     * Returns the timelines that this cluster presumably wrote before an upgrade. The replicated state does not record
+     * them, so the new timeline replaces them instead of continuing them.
      */
     private List<BackupTimeline> presumed(Catalog catalog) throws IOException, InterruptedException {
         long revision = member.revision();

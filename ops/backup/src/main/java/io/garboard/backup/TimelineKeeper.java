@@ -19,16 +19,16 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Starts this member's timeline, and regularly checks that the store still holds it. Thread-safe. */
+/** Starts this member's backup {@link Timeline}, and regularly checks that the store has its files. Thread-safe. */
 final class TimelineKeeper {
     private static final Logger LOG = LoggerFactory.getLogger(TimelineKeeper.class);
 
-    /** A listing can take dozens of requests. */
+    /** Audits are much rarer than uploads, because listing the store can take dozens of requests. */
     private static final int CHANGE_INTERVALS_PER_AUDIT = 30;
 
     private static final Duration AUDIT_EVERY_MAX = Duration.ofMinutes(5);
 
-    /** A new or restored cluster agrees on its command format within this time. */
+    /** How long to wait for a new or restored cluster to agree on a command format with {@code BackupMark}. */
     private static final Duration MARKS_WAIT = Duration.ofSeconds(10);
 
     private final SavedMember member;
@@ -41,14 +41,14 @@ final class TimelineKeeper {
     private final Duration auditEvery;
     private final Interval audits = new Interval();
     private @Nullable TimelineAncestors ancestors;
-    /** Whether other lineages were seen. Their files can have any age. */
+    /** Whether audits list the whole store, because it holds other lineages, whose files can have any age. */
     private boolean listsAll;
 
     private volatile BooleanSupplier mayWrite = () -> true;
 
     private volatile List<OtherLineage> lastRivals = List.of();
 
-    /** The newest file of each rival at the last audit. */
+    /** The newest file of each other lineage in the store at the last audit, by timeline id. */
     private Map<String, BackupFile> rivalEnds = Map.of();
 
     private volatile String liveRival = "";
@@ -67,7 +67,7 @@ final class TimelineKeeper {
         this.clock = clock;
         this.randomIds = randomIds;
         sinceStartup.begin(clock.instant());
-        // A restored copy that shares the store must be noticed before its retention deletes anything.
+        // Audit often enough to notice a restored copy of the cluster before its retention deletes shared files.
         this.auditEvery = Collections.min(List.of(
                 AUDIT_EVERY_MAX,
                 config.changesEvery().multipliedBy(CHANGE_INTERVALS_PER_AUDIT),
@@ -82,29 +82,32 @@ final class TimelineKeeper {
         return mayWrite.getAsBoolean();
     }
 
-    /** What the last audit found. Any thread. */
+    /** Returns the other lineages that the last audit found in the store. Thread-safe. */
     List<OtherLineage> rivals() {
         return lastRivals;
     }
 
-    /** The timeline of a cluster that has an ancestor in common with this one, and wrote between the last two audits; empty if none. Any thread. */
+    /**
+     * Returns the timeline id of another cluster that shares an ancestor with this one, and wrote to the store between
+     * the last two audits; empty if there is none. Thread-safe.
+     */
     String liveRival() {
         return liveRival;
     }
 
-    /** Whether to wait rather than start an unmarked timeline, which would cost a second full backup. */
+    /** Whether to wait until all members support {@code BackupMark}. Starting earlier costs a second full backup. */
     boolean awaitsMarks() {
         return !member.service().canMark() && !sinceStartup.isOver(MARKS_WAIT, clock.instant());
     }
 
-    /** Follows the leadership. It has a thread of its own, since a full backup can outlast several leaders. */
+    /** Starts or ends the timeline as leadership changes. Has its own loop, as a full backup can outlast leaders. */
     synchronized void follow() throws IOException, InterruptedException {
         if (isChosen() && !awaitsMarks()) {
             var unused = step();
         }
     }
 
-    /** Whether this member is to write the backups. If not, its timeline ends. */
+    /** Whether this member is the backup writer. If not, ends its timeline. */
     synchronized boolean isChosen() {
         boolean chosen = member.service().isChosen(config.member());
         if (!chosen) {
@@ -113,7 +116,7 @@ final class TimelineKeeper {
         return chosen;
     }
 
-    /** Returns the timeline to write, after starting or auditing it if that is due. */
+    /** Returns the current timeline, after starting one or checking its files in the store if that is due. */
     synchronized Timeline step() throws IOException, InterruptedException {
         Timeline timeline = spool.timeline();
         if (timeline != null
@@ -153,10 +156,11 @@ final class TimelineKeeper {
         audits.begin(now);
         lastRivals = List.of();
         if (listsAll) {
-            // The member may have started on an old disk, and each write from now on is lost by going back.
+            // Audit at once. The member may have started on an old disk, and restoring the newer backups would lose
+            // every write from now on.
             audits.end();
         }
-        // Also without a complete chain: its full backup may still be on its way.
+        // Continue from the last file even if the chain is incomplete: its full backup may still be uploading.
         spool.begin(timeline, own.files().isEmpty() ? null : own.last());
         LOG.info(
                 "backup: timeline started: timeline={} continues={}",
@@ -172,7 +176,7 @@ final class TimelineKeeper {
         }
     }
 
-    /** Lists the whole store. That also finds the lost links and the other lineages that are older than the newest chain. */
+    /** Audits the whole store, which also finds lost links and other lineages from before the newest full backup. */
     synchronized Catalog auditAll() throws IOException, InterruptedException {
         Timeline timeline = spool.timeline();
         return timeline == null ? Catalog.outline(store) : audit(timeline, true);
@@ -182,7 +186,7 @@ final class TimelineKeeper {
         SavedChain saved = timeline.saved();
         List<BackupFile> known = saved.files();
         saved.auditPending(true);
-        // If this fails, it is retried at once.
+        // Keep the audit due until it succeeds, so that a failed one is retried on the next step.
         audits.end();
         Catalog stored =
                 all ? Catalog.outline(store) : RecentBackups.from(store, timeline.id(), known, clock.instant());
@@ -223,7 +227,7 @@ final class TimelineKeeper {
     private void noticeRivals(Timeline timeline, Catalog catalog) {
         List<BackupHistory> heads = catalog.heads();
         if (heads.stream().noneMatch(head -> head.timeline().equals(timeline.id()))) {
-            // A copy claims to have replaced this cluster. A new file shows that it is alive, even if idle.
+            // A copy claims to have replaced this cluster. Write a file even if idle, to show that this one is alive.
             spool.requireFile();
         }
         List<String> rivals = rivals(timeline.id(), catalog);
@@ -242,7 +246,10 @@ final class TimelineKeeper {
         noticeLiveRival(catalog, timeline.id(), rivals);
     }
 
-    /** One late upload is a deposed leader's, so a rival must have advanced. */
+    /**
+     * Detects a copy of this cluster that writes to the store. Its lineage must have grown between two audits, because
+     * a single late upload may come from a deposed leader.
+     */
     private void noticeLiveRival(Catalog catalog, String own, List<String> rivals) {
         Map<String, BackupFile> before = rivalEnds;
         rivalEnds = rivals.stream().collect(Collectors.toMap(rival -> rival, rival -> catalog.history(rival)

@@ -8,12 +8,12 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * Says that a timeline descends from another. An empty file in the store.
+ * Records that one backup {@link Timeline} descends from another, as an empty file in the store.
  *
- * @param time when it was written
- * @param continues whether both are of one log, so that their files form chains. If not, the child replaces the parent,
- *     as after a restore
- * @param index the parent's files up to here are ancestors; later ones belong to a cluster that went its own way
+ * @param time when the link was written
+ * @param continues whether both timelines come from one Raft log, so that their files form chains. If not, the child
+ *     replaces the parent, as after a restore
+ * @param index the parent's files up to this Raft index are ancestors; later ones belong to a diverged cluster
  */
 public record TimelineLink(Instant time, String child, boolean continues, String parent, long index) {
     private static final String ID = "(" + BackupFile.TIMELINE_FORM + "|" + BackupFile.HISTORY_FORM + ")";
@@ -24,7 +24,7 @@ public record TimelineLink(Instant time, String child, boolean continues, String
         time = time.truncatedTo(ChronoUnit.SECONDS);
     }
 
-    /** Declares that the history of {@code child} takes the place of {@code old}, as far as that is written. */
+    /** Returns a link by which timeline {@code child} replaces the lineage {@code old}, up to its last file. */
     public static TimelineLink replacing(BackupHistory old, String child, Instant now) {
         return new TimelineLink(now, child, false, old.timeline(), old.last().index());
     }

@@ -6,7 +6,7 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
 import java.util.zip.ZipException;
 
-/** One file of a chain is missing, corrupt, or not what its name says. Another chain may do without it. */
+/** Thrown if a backup file is missing, corrupt, undecryptable or misnamed. A restore may succeed from other files. */
 public final class UnreadableBackupException extends IOException {
     private static final long serialVersionUID = 1;
 

@@ -8,10 +8,10 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** The outcome of a request, for a thread that waits for it. */
+/** A callback that lets a thread wait for the response to a request. */
 public final class Answer<T> implements ResponseCallback<T> {
 
-    /** Longer than any request may take in a member: what comes to this is never answered. */
+    /** Longer than any request timeout in a member, so it expires only if the response will never come. */
     private static final long TIMEOUT_SECONDS = 60;
 
     private final CompletableFuture<T> future = new CompletableFuture<>();
@@ -27,9 +27,9 @@ public final class Answer<T> implements ResponseCallback<T> {
     }
 
     /**
-     * Waits for it.
+     * Waits for the response.
      *
-     * @throws IOException with the member's reason if it refuses, or if there is no answer within a minute
+     * @throws IOException with the member's error text if the request fails, or after a minute without a response
      */
     public T await() throws IOException, InterruptedException {
         try {

@@ -31,9 +31,8 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What the console in the browser and the terminal ask of a member: for administrators alone where authentication is on.
- *
- * <p>Any thread; no method blocks. What takes time is done one after the other, by threads of its own.
+ * Serves the requests of the web console and the CLI, which {@code console.proto} describes. With authentication on,
+ * they require an administrator. Thread-safe and non-blocking: slow work is queued for the service's own threads.
  */
 public final class ConsoleService implements AutoCloseable {
 
@@ -51,9 +50,9 @@ public final class ConsoleService implements AutoCloseable {
             CompletableFuture.completedFuture(OverviewResponse.getDefaultInstance());
 
     /**
-     * Begins to watch growth, and nothing else.
+     * Creates the service, which only samples the database size until it gets a request.
      *
-     * @param member as it is below its encryption: no value is ever decrypted for this
+     * @param member the member below its encryption layer, so that the console never decrypts a value
      */
     public ConsoleService(Member member, KubernetesPrefixes configured, ClusterOverview overview, InstantSource clock) {
         this.member = member;
@@ -67,12 +66,12 @@ public final class ConsoleService implements AutoCloseable {
         var unused = thread.scheduleWithFixedDelay(changes::sweep, 1, 1, TimeUnit.MINUTES);
     }
 
-    /** The same service, whose requests are counted while somebody asks for {@link #traffic}. */
+    /** Wraps a KV service so that its requests are counted while a client polls {@link #traffic}. */
     public KvService metered(KvService kv) {
         return new MeteredKv(kv, traffic);
     }
 
-    /** See {@code console.proto} for this and the others. */
+    /** Reports the storage usage by resource and namespace. */
     public void space(RequestContext context, SpaceRequest request, ResponseCallback<SpaceResponse> callback) {
         if (permits(context, callback)) {
             answer(space.ask(), callback);
@@ -88,7 +87,7 @@ public final class ConsoleService implements AutoCloseable {
     public void overview(RequestContext context, OverviewRequest request, ResponseCallback<OverviewResponse> callback) {
         OverviewResponse outages = overview.outages();
         if (outages.getFindingsCount() > 0 && member.auth().refusesAdministration(context) != null) {
-            // A login needs a quorum.
+            // Report outages without authentication, because logging in needs a quorum.
             callback.succeed(outages);
         } else if (permits(context, callback)) {
             answer(sharedOverview(), callback);
@@ -107,7 +106,7 @@ public final class ConsoleService implements AutoCloseable {
         }
     }
 
-    /** Whoever asks while one is on its way gets that one: it may take seconds. */
+    /** Reads the cluster overview. That may take seconds, so concurrent callers share one read. */
     private synchronized CompletableFuture<OverviewResponse> sharedOverview() {
         if (overviewOnItsWay.isDone()) {
             overviewOnItsWay = later(overview::read);

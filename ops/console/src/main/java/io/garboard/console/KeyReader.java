@@ -8,10 +8,10 @@ import io.garboard.etcd.rpc.RangeRequest;
 import io.garboard.etcd.wire.RangeResponse;
 import java.io.IOException;
 
-/** Reads this member's keys in the member's own name, and waits for the answers. For threads that may block. */
+/** Makes blocking range requests to the local member, as an internal caller. */
 public final class KeyReader {
 
-    /** What a range that has no end ends with. */
+    /** A zero byte, which is etcd's range end for an unbounded range. */
     public static final ByteString ALL = ByteString.copyFrom(new byte[1]);
 
     private final KvService kv;
@@ -20,12 +20,12 @@ public final class KeyReader {
         this.kv = kv;
     }
 
-    /** The key right behind another one. */
+    /** Returns the smallest key that sorts after {@code key}. */
     public static ByteString after(ByteString key) {
         return key.concat(ALL);
     }
 
-    /** A range for all keys from one on, as this member has them. */
+    /** Returns a serializable range request for all keys from {@code key} on. */
     public static RangeRequest.Builder from(ByteString key) {
         return RangeRequest.newBuilder()
                 .setKey(key.isEmpty() ? ALL : key)
@@ -33,18 +33,14 @@ public final class KeyReader {
                 .setSerializable(true);
     }
 
-    /**
-     * Reads a range.
-     *
-     * @throws IOException with the member's reason
-     */
+    /** Reads a range. A failure is thrown as an IOException with the member's error text. */
     public RangeResponse read(RangeRequest request) throws IOException, InterruptedException {
         Answer<RangeResponse> answer = new Answer<>();
         kv.range(RequestContext.INTERNAL, request, answer);
         return answer.await();
     }
 
-    /** The same; {@code rows} takes what the answer would be too long with. */
+    /** Reads a range. The rows of a large result go to {@code rows} instead of into the response. */
     public RangeResponse read(RangeRequest request, AnswerBuffer rows) throws IOException, InterruptedException {
         Answer<RangeResponse> answer = new Answer<>();
         kv.range(RequestContext.INTERNAL, request, rows, answer);

@@ -17,14 +17,14 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an object was, from now back to the last compaction. The values of secrets are told to nobody, whatever the rights:
- * they are not even read as text. For a thread that may block.
+ * Reads an object's versions, from the current one back to the last compaction. The values of Secrets are never
+ * returned, whatever the caller's permissions, and values under a Secret's key are not even decoded. Calls block.
  */
 final class ObjectHistory {
 
     private static final int VERSIONS_MAX = 100;
     private static final long TEXT_CHARS_MAX = HeapShare.of(64 << 20);
-    /** Whatever its key is. */
+    /** Recognizes a Secret by its YAML, in case it is stored under an unusual key. */
     private static final Pattern SECRET = Pattern.compile("(?m)^kind: ['\"]?Secret['\"]?$");
 
     private final KeyReader keys;
@@ -67,7 +67,7 @@ final class ObjectHistory {
         return response.setSecret(known.isSecret() || isHidden).build();
     }
 
-    /** {@code revision}: 0 for now. Null if there was none, or if that is history no more. */
+    /** Reads a key at a revision (0 for the current one). Returns null if it did not exist or was compacted. */
     private @Nullable KeyValue rowAt(ByteString key, long revision) throws IOException, InterruptedException {
         RangeRequest request = RangeRequest.newBuilder()
                 .setKey(key)

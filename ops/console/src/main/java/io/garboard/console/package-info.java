@@ -1,6 +1,6 @@
 /**
- * What fills a member, who uses it, and how it is: answers to the questions of a bad day, for the console in the browser
- * and for the terminal. A client of the member's ports from within, with no way of its own into the core.
+ * Diagnostics for the web console and the CLI: a member's storage usage, traffic and health. This package accesses the
+ * member only through its service interfaces.
  */
 @NullMarked
 package io.garboard.console;

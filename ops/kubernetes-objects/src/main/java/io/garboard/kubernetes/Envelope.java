@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 record Envelope(String apiVersion, String kind, ByteString raw) {
     static final ByteString MARK = ByteString.copyFromUtf8("k8s\0");
 
-    /** @param value starts with {@link #MARK} */
+    /** Parses a stored value, which must start with {@link #MARK}. */
     static Envelope read(ByteString value) throws IOException {
         Map<String, @Nullable Object> unknown = MessageFields.read(value.substring(MARK.size()), StoredKinds.ENVELOPE);
         return new Envelope(String.valueOf(unknown.get("apiVersion")), String.valueOf(unknown.get("kind")), (ByteString)

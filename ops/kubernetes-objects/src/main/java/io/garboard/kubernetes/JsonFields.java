@@ -13,9 +13,9 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Reads JSON into maps, lists and scalars, and no more of it than can be shown. */
+/** Parses JSON into maps, lists and scalars. Stops after {@link YamlText#MAX_VALUES} values, the display limit. */
 final class JsonFields {
-    // As deep as anybody nests an object; each level indents all that is in it.
+    // Enough for real objects. The depth is limited because each level adds indentation to the YAML output.
     private static final int MAX_DEPTH = 100;
 
     private static final JsonFactory JSON = JsonFactory.builder()
@@ -23,7 +23,7 @@ final class JsonFields {
                     StreamReadConstraints.builder().maxNestingDepth(MAX_DEPTH).build())
             .build();
 
-    /** A definition's schema may nest deeper than anything that is shown. */
+    /** Has Jackson's default depth limit, since a CRD's schema may be nested deeper than {@link #MAX_DEPTH}. */
     private static final JsonFactory DEEP_JSON = new JsonFactory();
 
     private static final Set<String> HEAD = Set.of("apiVersion", "kind", "metadata");
@@ -35,7 +35,7 @@ final class JsonFields {
         this.json = json;
     }
 
-    /** Reads an object; anything else is an error. */
+    /** Parses a JSON object, and throws on any other input. */
     static Map<String, @Nullable Object> read(ByteString text) throws IOException {
         try (JsonParser json = JSON.createParser(text.newInput())) {
             if (json.nextToken() != JsonToken.START_OBJECT) {

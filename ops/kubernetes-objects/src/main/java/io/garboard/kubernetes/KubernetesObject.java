@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
 public record KubernetesObject(Map<?, ?> fields) {
     public static final KubernetesObject NONE = new KubernetesObject(Map.of());
 
-    /** Decodes a stored value; only its head if the kind is unknown. {@link #NONE} if it is encrypted or no object. */
+    /**
+     * Decodes a stored value, or only its type and metadata if the kind is unknown. Returns {@link #NONE} if the value
+     * is encrypted or is not a Kubernetes object.
+     */
     public static KubernetesObject of(ByteString value) {
         KubernetesObject whole = decode(value, true);
         return whole.isObject() ? whole : headOf(value);
@@ -53,13 +56,13 @@ public record KubernetesObject(Map<?, ?> fields) {
         return !text("metadata", "deletionTimestamp").isEmpty();
     }
 
-    /** A string, number or boolean. */
+    /** Returns the string, number or boolean at the path as text, or an empty string if there is none. */
     public String text(String... path) {
         Object value = at(path);
         return value instanceof String || value instanceof Number || value instanceof Boolean ? value.toString() : "";
     }
 
-    /** 0 if the field is no number. */
+    /** Returns the integer at the path, or 0 if there is none. */
     public long number(String... path) {
         try {
             return Long.parseLong(text(path));

@@ -19,14 +19,15 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a message into the fields that its JSON has; {@code bytes} stay what they are. Straight from the wire, and no more
- * than can be shown: as objects, a message that is full of empty ones would take a hundred times its size.
+ * Decodes a protobuf message into the fields of its JSON form, except that {@code bytes} fields stay binary. Reads the
+ * wire format directly and stops at the display limit, because a message full of empty messages would take a hundred
+ * times its size if fully parsed.
  */
 final class MessageFields {
     private static final DateTimeFormatter TIME = time("uuuu-MM-dd'T'HH:mm:ss'Z'");
     private static final DateTimeFormatter MICRO_TIME = time("uuuu-MM-dd'T'HH:mm:ss.SSSSSS'Z'");
 
-    /** Messages whose fields JSON has in the message around them. */
+    /** Fields of message type whose own fields appear directly in the enclosing object in JSON. */
     private static final Set<String> INLINED = Set.of(
             "deviceConfiguration",
             "ephemeralContainerCommon",
@@ -40,13 +41,13 @@ final class MessageFields {
             "volumeSource",
             "volumeStatus");
 
-    /** Fields that are not named as in JSON. */
+    /** Maps protobuf field names to JSON field names where the two differ. */
     private static final Map<String, String> JSON_NAMES =
             Map.of("Expression", "expression", "Name", "name", "Webhooks", "webhooks", "aPIGroup", "apiGroup");
 
     /**
-     * Numbers and booleans that kubectl shows only if they are set. Kubernetes writes them always, and the wire does not
-     * tell them from those where zero was somebody's choice, like {@code replicas}.
+     * Numeric and boolean fields that kubectl omits when they are zero. Kubernetes always encodes them, so the wire
+     * format does not distinguish them from fields where zero is meaningful, such as {@code replicas}.
      */
     private static final Set<String> SHOWN_IF_SET =
             Set.of(("active availableReplicas chapAuthDiscovery chapAuthSession clusterScope currentReplicas "
@@ -81,7 +82,7 @@ final class MessageFields {
         return fields;
     }
 
-    @SuppressWarnings("unchecked") // Maps and lists are those made here.
+    @SuppressWarnings("unchecked") // This class creates all the maps and lists that are cast.
     private void add(Map<String, @Nullable Object> fields, FieldDescriptor field, Object value) {
         String name = JSON_NAMES.getOrDefault(field.getName(), field.getName());
         values++;
@@ -100,7 +101,7 @@ final class MessageFields {
 
     private static boolean isShown(String name, Object value) {
         if (value.equals("") || value.equals(ByteString.EMPTY)) {
-            return name.equals("storageClassName"); // Where an empty one is a choice as well.
+            return name.equals("storageClassName"); // An empty storage class differs from an unset one.
         }
         return !SHOWN_IF_SET.contains(name) || !ZEROS.contains(value);
     }
@@ -144,7 +145,7 @@ final class MessageFields {
         }
     }
 
-    /** Returns the time as text, and none for that of the year 1, which is written as nothing. */
+    /** Formats a timestamp. Returns an empty string for Go's zero time, which is encoded as an empty message. */
     private static Object time(DateTimeFormatter format, Map<String, @Nullable Object> fields) throws IOException {
         if (fields.isEmpty()) {
             return "";

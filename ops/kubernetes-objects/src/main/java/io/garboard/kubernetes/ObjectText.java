@@ -8,14 +8,14 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An object as people know it: the YAML that {@code kubectl get -o yaml} shows, without {@code managedFields}. Nor is there
- * a {@code resourceVersion}, which is the revision that the store gave it, nor fields that only a newer Kubernetes knows.
+ * Renders a stored object as {@code kubectl get -o yaml} does. The output lacks {@code managedFields},
+ * {@code resourceVersion} (which is the key's revision), and fields that only a newer Kubernetes knows.
  *
- * <p>kube-apiserver stores its own objects as the four bytes {@code k8s\0} and a {@code runtime.Unknown}, which names the
- * kind and has the object's message in {@code raw}; custom resources it stores as JSON. See
+ * <p>kube-apiserver stores built-in objects as the four bytes {@code k8s\0} and a {@code runtime.Unknown}, which names
+ * the kind and has the object's message in {@code raw}. It stores custom resources as JSON. See
  * {@code runtime/serializer/protobuf} in Kubernetes' apimachinery.
  *
- * <p>Secrets are shown like everything else: the caller keeps them away. Without state, so for any thread.
+ * <p>Secrets are not redacted, so the caller must filter them out. Thread-safe.
  */
 public final class ObjectText {
     private static final ByteString JSON_MARK = ByteString.copyFromUtf8("{");
@@ -23,8 +23,8 @@ public final class ObjectText {
     private ObjectText() {}
 
     /**
-     * Returns an object as YAML, other text as it is, and for anything else a comment that says what it is. Never fails,
-     * whatever the value. What is longer than 256 Ki characters is cut, and its last line says so.
+     * Returns an object as YAML, other text unchanged, and any other value as a YAML comment that describes it. Never
+     * throws. Output longer than 256 Ki characters is truncated, and its last line says so.
      */
     public static String yaml(ByteString value) {
         if (value.startsWith(Envelope.MARK)) {
@@ -34,7 +34,7 @@ public final class ObjectText {
             try {
                 return object(JsonFields.read(value));
             } catch (IOException e) {
-                // It only begins like JSON: whether it is text is seen below.
+                // The value is not valid JSON, but may still be plain text.
             }
         }
         return isText(value) ? YamlText.bounded(value.toStringUtf8()) : comment(value, "that are no Kubernetes object");

@@ -33,17 +33,17 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * The messages of the kinds that kube-apiserver stores as protobuf. Of the library that has them only the descriptors can be
- * used: its messages are compiled against Protobuf 4.
+ * Looks up the protobuf descriptors of the kinds that kube-apiserver stores. Only the descriptors of the Kubernetes
+ * client library are usable, because its message classes are compiled against Protobuf 4.
  */
 final class StoredKinds {
-    /** What is around each object. */
+    /** The {@code runtime.Unknown} message, which wraps every object that is stored as protobuf. */
     static final Descriptor ENVELOPE = Runtime.getDescriptor().findMessageTypeByName("Unknown");
 
-    /** Reads the metadata of any kind, which is always field 1. */
+    /** A descriptor that decodes only the metadata, which is field 1 in every kind. */
     static final Descriptor METADATA = Meta.getDescriptor().findMessageTypeByName("PartialObjectMetadata");
 
-    // Suppliers, since each loads its file's descriptors, and a cluster needs few of them.
+    // Descriptors are loaded lazily, since a cluster needs only a few of these files.
     private static final Map<String, Supplier<FileDescriptor>> FILES = Map.ofEntries(
             entry("v1", V1::getDescriptor),
             entry("admissionregistration.k8s.io/v1", V1Admissionregistration::getDescriptor),
@@ -63,7 +63,7 @@ final class StoredKinds {
             entry("policy/v1", V1Policy::getDescriptor),
             entry("rbac.authorization.k8s.io/v1", V1Rbac::getDescriptor),
             entry("resource.k8s.io/v1", V1Resource::getDescriptor),
-            // Became v1 as it was; Kubernetes 1.34 still stores it under this name.
+            // v1beta2 was promoted to v1 unchanged, and Kubernetes 1.34 still stores objects as v1beta2.
             entry("resource.k8s.io/v1beta2", V1Resource::getDescriptor),
             entry("scheduling.k8s.io/v1", V1Scheduling::getDescriptor),
             entry("storage.k8s.io/v1", V1Storage::getDescriptor),

@@ -14,11 +14,11 @@ import org.snakeyaml.engine.v2.common.ScalarStyle;
 import org.snakeyaml.engine.v2.nodes.Tag;
 import org.snakeyaml.engine.v2.representer.StandardRepresenter;
 
-/** YAML in kubectl's style, as long as somebody would read. */
+/** Writes YAML in kubectl's style, truncated to a readable length. */
 final class YamlText implements StreamDataWriter {
     private static final int MAX_CHARS = 256 << 10;
 
-    /** Each takes two characters at least, so the text of more is cut. */
+    /** The most values worth decoding. Each takes at least two characters, so any more would be truncated. */
     static final int MAX_VALUES = MAX_CHARS / 2;
 
     private static final DumpSettings SETTINGS = DumpSettings.builder()
@@ -62,7 +62,7 @@ final class YamlText implements StreamDataWriter {
     }
 
     private static final class Representer extends StandardRepresenter {
-        /** Strings that YAML 1.1, which kubectl reads, would take for something else. */
+        /** Matches strings that need quotes, because kubectl's YAML 1.1 parser would read them as another type. */
         private static final Pattern AMBIGUOUS = Pattern.compile(
                 "|~|null|true|false|y|yes|n|no|on|off|=|<<|[-+]?\\.(inf|nan)|0[box][0-9a-f_]+"
                         + "|[-+]?\\.?[0-9][0-9_]*(\\.[0-9_]*)?(e[-+]?[0-9]+)?|[-+]?[0-9]+(:[0-9]{1,2}){1,9}"

@@ -1,4 +1,4 @@
-/** The values that Kubernetes keeps in the store, as its users know them. */
+/** Decodes the objects that Kubernetes stores, and renders them as YAML. */
 @NullMarked
 package io.garboard.kubernetes;
 

@@ -26,18 +26,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One of the two clusters, and what is asked of both. Any thread.
- *
- * @param name what people call it: its address
- * @param context in whose name it is asked
- */
+/** A blocking client for a migration's source or target. {@code name} is its address, for messages. Thread-safe. */
 public record Cluster(String name, Member member, RequestContext context) {
 
     private static final long HASH_SECONDS = 600;
     private static final int ATTEMPTS_MAX = 20;
     private static final long PAUSE_NANOS = 500_000_000;
-    /** No key: only headers and errors are looked at. */
+    /** A placeholder key, for requests of which only the header, count or error matters. */
     private static final ByteString ANY = ByteString.copyFromUtf8("\0");
 
     /** A unary method of one of {@link #member}'s services. */
@@ -45,7 +40,7 @@ public record Cluster(String name, Member member, RequestContext context) {
         void call(RequestContext context, Q request, ResponseCallback<T> callback);
     }
 
-    /** Asks again while the cluster says that it cannot now, as it does when its leader changes. For what may be repeated. */
+    /** Sends an idempotent request, and retries while the cluster is UNAVAILABLE, as during a leader change. */
     <Q, T> T ask(Method<Q, T> method, Q request) throws IOException {
         for (int attempt = 0; ; attempt++) {
             try {
@@ -59,7 +54,7 @@ public record Cluster(String name, Member member, RequestContext context) {
         }
     }
 
-    /** As {@link #ask}, but null if the cluster answers with the {@code expected} error. */
+    /** Sends a request with retries, but returns null if it fails with the {@code expected} error. */
     <Q, T> @Nullable T askUnless(EtcdError expected, Method<Q, T> method, Q request) throws IOException {
         try {
             return ask(method, request);
@@ -71,14 +66,14 @@ public record Cluster(String name, Member member, RequestContext context) {
         }
     }
 
-    /** The last revision, of which it is certain that nobody has been told of a later one. */
+    /** Returns the current revision by a linearizable read, so no client has seen a later one. */
     long revision() throws IOException {
         return range(countAt(0)).getHeader().getRevision();
     }
 
     /**
-     * The last revision, after which nothing comes of what was asked before and not answered. A read would not do: a write that
-     * has timed out may still be on its way into the log. This is a write as well, which goes the same way and changes nothing.
+     * Returns the revision after all earlier writes have been applied or dropped. It sends a no-op write through the
+     * Raft log, because a read could overtake a write that has timed out but is still in flight.
      */
     long settledRevision() throws IOException {
         TxnRequest txn = TxnRequest.newBuilder()
@@ -92,21 +87,18 @@ public record Cluster(String name, Member member, RequestContext context) {
         return range(countAt(0)).getHeader().getClusterId();
     }
 
-    /** The value of a key; null if there is no such key. */
     @Nullable
     ByteString value(ByteString key) throws IOException {
         KeyValue found = find(key);
         return found == null ? null : found.getValue();
     }
 
-    /** Null if there is no such key. */
     @Nullable
     KeyValue find(ByteString key) throws IOException {
         RangeResponse response = range(RangeRequest.newBuilder().setKey(key));
         return response.getKvsCount() == 0 ? null : KeyValue.parseFrom(response.getKvs(0));
     }
 
-    /** The number of keys at a revision. */
     long count(long revision) throws IOException {
         return range(countAt(revision).setRangeEnd(ANY)).getCount();
     }
@@ -140,17 +132,13 @@ public record Cluster(String name, Member member, RequestContext context) {
         return response != null;
     }
 
-    /**
-     * The first revision that can be read, which is the one of the last compaction.
-     *
-     * @param known one that could not be read before, or that was the answer then
-     */
+    /** Returns the oldest readable revision, which is that of the last compaction. {@code known} is a lower bound. */
     long firstReadable(long known) throws IOException {
         long low = Math.max(1, known);
         return isReadable(low) ? low : Ranges.oldestRevision(low, revision(), this::isReadable);
     }
 
-    /** Null if the revision is compacted. */
+    /** Returns the HashKV response for a revision, or null if the revision is compacted. */
     @Nullable
     HashKVResponse hash(long revision) throws IOException {
         HashKVRequest request = HashKVRequest.newBuilder().setRevision(revision).build();
@@ -164,10 +152,7 @@ public record Cluster(String name, Member member, RequestContext context) {
         }
     }
 
-    /**
-     * Has the member that is asked read all that it has from its disk, while it goes on to serve: what it hashes next is in
-     * memory then.
-     */
+    /** Warms the member's page cache by streaming a snapshot, so that a following HashKV reads from memory. */
     void warm() throws IOException, InterruptedException {
         Semaphore ready = new Semaphore(0);
         SnapshotStream snapshot = member.maintenance().snapshot(context, ready::release);

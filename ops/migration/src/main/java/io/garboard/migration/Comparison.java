@@ -11,9 +11,9 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shows that two clusters have the same data. To read all of it takes long, and an etcd lets no write through meanwhile. So
- * HashKV is compared at one revision while clients are served, and each change since then: the last ones when they wait.
- * Confined to one thread.
+ * Verifies that two clusters have the same data. Hashing everything is slow, and etcd blocks writes meanwhile. So
+ * HashKV is compared once, before the source is fenced, and each later revision is compared by its events. Confined to
+ * one thread.
  */
 final class Comparison implements AutoCloseable {
 
@@ -23,7 +23,7 @@ final class Comparison implements AutoCloseable {
     private final Cluster target;
     private final long revision;
 
-    /** What the source has made since, and was not compared yet. */
+    /** The digests of the source's revisions that have not been compared with the target's yet. */
     private final Queue<HashCode> changes = new ArrayDeque<>();
 
     private final RevisionStream made;
@@ -36,10 +36,10 @@ final class Comparison implements AutoCloseable {
     }
 
     /**
-     * Compares all that can be read at a revision, with its history, which is much or little by where they were compacted.
+     * Compares the clusters' HashKV at a revision. The hash covers the history since the last compaction.
      *
-     * @return null if they were not compacted at the same revision, or after this one
-     * @throws IOException if anything differs
+     * @return null if the clusters' compaction revisions differ, or the revision is compacted
+     * @throws IOException if the hashes differ
      */
     static @Nullable Comparison at(long revision, Cluster source, Cluster target) throws IOException {
         HashKVResponse expected = source.hash(revision);
@@ -48,7 +48,7 @@ final class Comparison implements AutoCloseable {
                 && found != null
                 && expected.getCompactRevision() != found.getCompactRevision()
                 && Math.max(expected.getCompactRevision(), found.getCompactRevision()) == revision) {
-            // One side may have answered with the hash that its compaction took, which a large Garboard does not keep.
+            // One side may have returned the hash cached by its compaction, which a large Garboard does not keep.
             expected = currentHash(source, revision);
             found = currentHash(target, revision);
         }
@@ -69,7 +69,7 @@ final class Comparison implements AutoCloseable {
         return hash != null && hash.getHeader().getRevision() == revision ? hash : null;
     }
 
-    /** Takes the next change of the source. */
+    /** Queues the source's next revision for comparison. */
     void add(Change change) {
         if (change.revision() > revision) {
             changes.add(digest(change));
@@ -82,7 +82,7 @@ final class Comparison implements AutoCloseable {
         return digest.hash();
     }
 
-    /** Reads in the target what was added since the last time, all of which is made there, and compares it. */
+    /** Compares the queued source revisions with the target's events. The target must already have them all. */
     void requireSameChanges() throws IOException, InterruptedException {
         for (HashCode expected = changes.poll(); expected != null; expected = changes.poll()) {
             Change found = made.next(ANSWER_MILLIS);

@@ -6,13 +6,13 @@ import io.garboard.migration.RevisionStream.Change;
 import java.io.IOException;
 
 /**
- * Detects revisions that the target made by itself, as an etcd does when a lease expires. They take the numbers of the source's
- * revisions, so the target would look up to date. Unlike {@link Comparison}, this reads little and blocks no writes. Confined to
- * one thread.
+ * Detects revisions that originated in the target, as when an etcd target expires a lease. They use up revision numbers
+ * of the source, so the target would look up to date. Unlike {@link Comparison}, this reads little and blocks no
+ * writes. Confined to one thread.
  */
 final class DivergenceCheck {
 
-    /** Replication stops at a foreign revision, so at most the writes then in flight come after one. */
+    /** How many recent revisions are compared. Only writes already in flight can follow a diverging revision. */
     private static final long REVISIONS_MAX = 1_000;
 
     private static final long TIMEOUT_MILLIS = 30_000;
@@ -21,14 +21,14 @@ final class DivergenceCheck {
     private final Cluster target;
     private long checkedRevision;
 
-    /** @param commonRevision a revision that the snapshot already had */
+    /** @param commonRevision a revision that the target's snapshot included, so that both clusters agree up to it */
     DivergenceCheck(Cluster source, Cluster target, long commonRevision) {
         this.source = source;
         this.target = target;
         this.checkedRevision = commonRevision;
     }
 
-    /** Fails unless the target's latest revisions are the source's. */
+    /** Throws unless the target's latest revisions equal the source's. */
     void run() throws IOException, InterruptedException {
         long last = target.revision();
         if (last <= checkedRevision) {
@@ -41,13 +41,13 @@ final class DivergenceCheck {
         long readable = Math.max(source.firstReadable(after), target.firstReadable(after));
         try {
             compareEvents(readable + 1, last);
-            // Compaction may have hidden the expiry, but its keys are still missing.
+            // Compaction may have removed the events of a lease expiry, but the key counts would still differ.
             if (readable > after && source.count(last) != target.count(last)) {
                 throw diverged(last);
             }
             checkedRevision = last;
         } catch (RevisionStream.CompactedException e) {
-            // Compacted meanwhile: the next run compares what is left.
+            // A compaction interrupted the comparison. The next run compares the remaining revisions.
         } catch (RefusedException e) {
             if (e.error() != EtcdError.COMPACTED) {
                 throw e;

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 
-/** Keeps a cluster from taking writes: see {@link Takeover}. */
+/** Makes a migration's source reject writes, by raising alarms. See {@link Takeover}. */
 final class Fence {
 
     private final Cluster cluster;
@@ -38,7 +38,7 @@ final class Fence {
         try {
             cluster.putOwnId(Takeover.SWITCHING_KEY);
         } catch (RefusedException e) {
-            // A cluster that is out of space, or fenced already, can still be left.
+            // Migrating away must also work if the cluster is out of space or already fenced.
             if (e.error() != EtcdError.NO_SPACE && e.error() != EtcdError.CORRUPT) {
                 throw e;
             }
@@ -48,14 +48,14 @@ final class Fence {
         raisedNanos = scheduler.nanoTime();
     }
 
-    /** Returns when no proxy passes on any more what it has read there. */
+    /** Waits until every proxy's read lease has expired, so that none serves reads from the fenced cluster. */
     void awaitSilence() throws InterruptedException {
         scheduler.sleep(raisedNanos + TimeUnit.MILLISECONDS.toNanos(Takeover.PAUSE_MILLIS) - scheduler.nanoTime());
     }
 
-    /** Whether there is one, of this attempt or of another one, which may be about to succeed. */
+    /** Whether the cluster has a fence, of this switch attempt or of another one that may still succeed. */
     boolean isUp() throws IOException {
-        // An attempt that was killed between its two alarms blocks writes too.
+        // Any fence alarm counts, since an attempt that was killed after NOSPACE and before CORRUPT blocks writes too.
         return alarm(AlarmAction.GET, 0, AlarmType.NONE).stream().anyMatch(Takeover::isFence);
     }
 
@@ -68,12 +68,12 @@ final class Fence {
         }
     }
 
-    /** Takes back what this attempt has raised. */
+    /** Removes the fence that this switch attempt has raised. */
     void lower() throws IOException {
         lower(id);
     }
 
-    /** Takes back what any attempt has raised: none of them may be able to succeed any more. */
+    /** Removes the fences of all switch attempts. Call only when none of them can succeed any more. */
     void lowerAll() throws IOException {
         for (AlarmMember alarm : alarm(AlarmAction.GET, 0, AlarmType.NONE)) {
             if (Takeover.isFence(alarm)) {

@@ -21,12 +21,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
- * Gives the target the source's leases, with their ids and times. There they never end by themselves: as long as somebody
- * migrates they are renewed, and they go when the source's are gone. Thread-safe.
+ * Mirrors the source's leases to the target, with the same ids and TTLs. While the migration runs, it keeps them alive
+ * in the target, and revokes them once they are gone from the source. Thread-safe.
  */
 final class LeaseMirror {
 
-    /** Of a lease that is gone already while its keys are still to be written. */
+    /** The TTL in the target for a lease that is gone from the source, but whose keys are still to be replicated. */
     private static final long GONE_TTL_SECONDS = 60;
 
     private final Cluster source;
@@ -39,7 +39,7 @@ final class LeaseMirror {
         this.target = target;
     }
 
-    /** Has the leases ready that a change speaks of. */
+    /** Grants in the target any missing leases that the change's keys are attached to. */
     synchronized void prepare(Change change) throws IOException {
         for (Event event : change.events()) {
             long id = event.getKv().getLease();
@@ -58,11 +58,11 @@ final class LeaseMirror {
                 .setTTL(found.getGrantedTTL() > 0 ? found.getGrantedTTL() : GONE_TTL_SECONDS)
                 .build();
         var unused = target.askUnless(EtcdError.LEASE_EXISTS, target.member().lease()::grant, request);
-        // At once: an old one may be about to end.
+        // Schedules an immediate renewal, since a lease that already existed may be about to expire.
         renewals.put(id, System.nanoTime());
     }
 
-    /** Renews those whose time it is: to be called every second. */
+    /** Renews the target's leases that are due. Call every second. */
     synchronized void renew() throws IOException {
         for (Map.Entry<Long, Long> lease : renewals.entrySet()) {
             if (lease.getValue() - System.nanoTime() > 0) {
@@ -80,14 +80,14 @@ final class LeaseMirror {
     }
 
     /**
-     * Grants what is missing and revokes what is gone.
+     * Grants the leases that the target lacks, and revokes those that the source no longer has.
      *
-     * @param written the revision up to which the target has everything
-     * @param requireCopy fails if the target is in use: then its leases are its own
-     * @return whether both have the same leases now
+     * @param written the revision up to which the target has all writes
+     * @param requireCopy throws if the target has taken over, in which case its leases must not be changed
+     * @return whether both clusters now have the same leases
      */
     synchronized boolean align(long written, CopyCheck requireCopy) throws IOException {
-        // In this order: whatever is there and not wanted was there before the target could be in use.
+        // Lists the leases before the check, so that no lease granted after a takeover is ever revoked.
         Set<Long> there = idsOf(leases(target));
         LeaseLeasesResponse all = leases(source);
         Set<Long> wanted = idsOf(all);
@@ -101,7 +101,7 @@ final class LeaseMirror {
         }
         there.removeAll(wanted);
         if (written < all.getHeader().getRevision()) {
-            // Their keys may still be there.
+            // The target lags, so the surplus leases may still have keys there and must not be revoked yet.
             there.forEach(id -> renewals.putIfAbsent(id, System.nanoTime()));
             return there.isEmpty();
         }
@@ -115,7 +115,7 @@ final class LeaseMirror {
         return true;
     }
 
-    /** Looks whether the target is still a copy. */
+    /** Throws if the target is no longer an unused copy of the source. */
     @FunctionalInterface
     interface CopyCheck {
         void check() throws IOException;

@@ -14,17 +14,18 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows the source with the target, and has the target take its place.
+ * Replicates a source cluster to a target that was restored from its snapshot, and then switches over to the target.
  *
- * <p>It remembers nothing: the target's revision says how far it is, so it can be ended and begun again at any moment. The
- * target begins as a copy of the source that was restored from a snapshot.
- *
- * <p>Confined to one thread, but for the renewal of leases.
+ * <p>The target's revision is the only record of progress, so a migration can be stopped and resumed at any time.
+ * Confined to one thread, except for the renewal of leases.
  */
 public final class Migration implements AutoCloseable {
 
     private static final long LOOK_MILLIS = 1_000;
-    /** How many revisions may be missing when the source stops: its clients wait for these. More if it is never that few. */
+    /**
+     * The source is fenced only when the target lags by fewer revisions than this, since clients wait for those. The
+     * limit doubles up to a maximum if the target does not get that close.
+     */
     private static final long NEARLY_ALL_BEHIND = 100;
 
     private static final long NEARLY_ALL_BEHIND_MAX = 1_000;
@@ -49,16 +50,16 @@ public final class Migration implements AutoCloseable {
     private long sourceCompacted;
     private long targetCompacted;
     private long alignedNanos;
-    /** Whether the target may come to be in use without anybody knowing. */
+    /** Whether the outcome of the promotion is unknown, so that the target may have taken over or may still do so. */
     private boolean undecided;
-    /** While the target is about to be in use. */
+    /** The running comparison of source and target during a switchover; null at other times. */
     private @Nullable Comparison comparison;
 
     /**
-     * Looks whether the target is a copy of the source that can be gone on with.
+     * Checks that the target is a copy of the source from which replication can resume, and starts renewing leases.
      *
-     * @param progress hears how far it is, in lines for people
-     * @throws IOException with a text that says what to do if not
+     * @param progress receives human-readable progress lines
+     * @throws IOException if replication cannot resume; the message says what to do
      */
     public Migration(Cluster source, Cluster target, Consumer<String> progress) throws IOException {
         this(source, target, progress, Scheduler.SYSTEM);
@@ -92,7 +93,7 @@ public final class Migration implements AutoCloseable {
         this.changes = new RevisionStream(source, written + 1);
         this.writer = new RevisionWriter(target, written, scheduler);
         renewals.setDaemon(true);
-        // First of all: in an etcd leases end while the rest is looked at.
+        // Leases come first, because an etcd target keeps expiring them during the remaining checks.
         var unused = leases.align(0, this::requireCopy);
         scheduler.start(renewals);
         alignCompaction();
@@ -102,12 +103,12 @@ public final class Migration implements AutoCloseable {
         }
     }
 
-    /** Whether the target is in use in place of the source: there is nothing left to do. */
+    /** Whether the target has taken over from the source, so that the migration is complete. */
     public static boolean isDone(Cluster source, Cluster target) throws IOException {
         return new Promotion(source, target).isDone();
     }
 
-    /** They cannot be read but from a snapshot. */
+    /** Throws if users or roles have changed since the snapshot, which is the only way to copy them. */
     private void requireSameUsers() throws IOException {
         long ofSource = usersRevision(source);
         long ofTarget = usersRevision(target);
@@ -117,7 +118,7 @@ public final class Migration implements AutoCloseable {
         }
     }
 
-    /** Of users and roles; 0 if authentication is off, {@link #NOT_TOLD} by an etcd 3.4. */
+    /** Returns the auth revision, 0 if authentication is off, or {@link #NOT_TOLD} for etcd 3.4. */
     private static long usersRevision(Cluster cluster) throws IOException {
         AuthStatusResponse status = cluster.askUnless(
                 EtcdError.NOT_SERVED, cluster.member().auth()::status, AuthStatusRequest.getDefaultInstance());
@@ -140,7 +141,7 @@ public final class Migration implements AutoCloseable {
         }
     }
 
-    /** Writes what comes, until the thread is interrupted. */
+    /** Replicates the source's revisions to the target until the thread is interrupted. */
     public void follow() throws IOException, InterruptedException {
         requireNoDivergence();
         while (true) {
@@ -148,7 +149,7 @@ public final class Migration implements AutoCloseable {
         }
     }
 
-    /** Writes what comes, until less than so many revisions are missing. */
+    /** Replicates until the target lags by fewer revisions than the threshold, which doubles up to a limit. */
     private void follow(long enoughBehindAtFirst) throws IOException, InterruptedException {
         long told = 0;
         long enoughBehind = enoughBehindAtFirst;
@@ -181,7 +182,7 @@ public final class Migration implements AutoCloseable {
     }
 
     private void write(Change change) throws IOException, InterruptedException {
-        // Without its mark the target would pass for a cluster in use.
+        // Replicating a change of the copy mark could make the target look like a cluster in use.
         if (change.events().stream().anyMatch(event -> event.getKv().getKey().equals(CopyMark.KEY))) {
             throw new IOException(CopyMark.KEY.toStringUtf8() + " was changed in " + source.name()
                     + ", which cancels the migration: restart it from a new snapshot");
@@ -193,7 +194,7 @@ public final class Migration implements AutoCloseable {
         }
     }
 
-    /** Another one may have switched meanwhile: then the target is in use, and its leases are its own. */
+    /** Throws if another run has completed or cancelled the migration. The target must not be modified then. */
     private void requireCopy() throws IOException {
         if (!CopyMark.valueOf(source.id()).equals(target.value(CopyMark.KEY))) {
             throw new IOException(target.name() + " is no longer a migration target for " + source.name()
@@ -216,7 +217,7 @@ public final class Migration implements AutoCloseable {
         }
     }
 
-    /** Compacts the target where the source was: hashes depend on it. Not before what was written last is compared. */
+    /** Compacts the target to match the source, since HashKV depends on that. Skipped during a comparison. */
     private void alignCompaction() throws IOException {
         if (comparison != null) {
             return;
@@ -225,28 +226,26 @@ public final class Migration implements AutoCloseable {
         if (sourceCompacted > targetCompacted && sourceCompacted <= writer.written()) {
             CompactionRequest request =
                     CompactionRequest.newBuilder().setRevision(sourceCompacted).build();
-            // It is compacted already if the answer to an earlier attempt was lost.
+            // The target is already compacted if the response to an earlier attempt was lost.
             var unused = target.askUnless(EtcdError.COMPACTED, target.member().kv()::compact, request);
             targetCompacted = sourceCompacted;
         }
     }
 
     /**
-     * Follows until the target has nearly all, compares both, has the source take no writes any more, gives the target the
-     * last ones, compares these, and has the target be in use, to which proxies that know of it go over by themselves. If
-     * anything differs, the source goes on as if nothing had been.
-     *
-     * @return the revision that both are at
+     * Switches over to the target: catches up, compares both clusters, fences the source, replicates and compares the
+     * last writes, and promotes the target. Proxies that have it as their successor then move to it. If the clusters
+     * differ, the fence is lifted. Returns the revision that both clusters are at.
      */
     public long switchOver() throws IOException, InterruptedException {
-        // Writes wait already if an attempt was killed.
+        // The source is already fenced if an earlier switch attempt was killed.
         boolean isFenced = fence.isUp();
         undecided = false;
         try {
             requireNoDivergence();
             follow(NEARLY_ALL_BEHIND);
             if (!isFenced) {
-                // What is compared is read from disks else, while writes wait.
+                // Warms the page cache. Otherwise HashKV would read from disk while it blocks writes.
                 progress.accept("reading all that " + source.name() + " has once");
                 source.warm();
                 follow(NEARLY_ALL_BEHIND);
@@ -290,13 +289,13 @@ public final class Migration implements AutoCloseable {
             if (same != null) {
                 return same;
             }
-            // The source has been compacted meanwhile.
+            // The source was compacted during the comparison, so the target catches up before the retry.
             follow(NEARLY_ALL_BEHIND);
         }
         throw new IOException("the compaction revisions of source and target do not converge");
     }
 
-    /** An etcd ends leases by itself if nobody renews them. */
+    /** Throws if the target has changed by itself, as an etcd does by expiring leases that were not renewed. */
     private void requireUntouched(long last) throws IOException {
         long reached = target.revision();
         if (!leaseTrouble.isEmpty()) {
@@ -313,7 +312,7 @@ public final class Migration implements AutoCloseable {
         try {
             inUse = promotion.promote();
         } catch (IOException e) {
-            // It may have happened, or be about to.
+            // The promotion may have been applied despite the error, or may still be in flight.
             inUse = !promotion.ruleOut();
         }
         undecided = false;
@@ -323,7 +322,7 @@ public final class Migration implements AutoCloseable {
     }
 
     private void catchUp(long last) throws IOException, InterruptedException {
-        // What is under way may be all: nothing follows that could be waited for.
+        // Flushes first: if the last revision is already in flight, the loop would wait for a change in vain.
         writer.flush();
         while (writer.written() < last) {
             Change change = scheduler.poll(changes, LOOK_MILLIS);
@@ -336,7 +335,7 @@ public final class Migration implements AutoCloseable {
         }
     }
 
-    /** Whatever went wrong: the source has to go on, unless the target may be in use. */
+    /** Lifts the fence after a failed switch, unless the target has or may have taken over. */
     private void lower() throws InterruptedException {
         for (int i = 0; i < ATTEMPTS_MAX; i++) {
             try {
@@ -348,7 +347,7 @@ public final class Migration implements AutoCloseable {
                     progress.accept("nothing was changed: " + source.name() + " takes writes again");
                     return;
                 }
-                // One of an attempt that was killed, or is about to succeed.
+                // This or another switch attempt may still succeed, so that is ruled out before lifting its fence.
                 if (!promotion.ruleOut()) {
                     progress.accept(target.name() + " has taken over");
                     return;
@@ -363,7 +362,7 @@ public final class Migration implements AutoCloseable {
                 + " cannot be reached to change that: run the same command with --give-up when they can");
     }
 
-    /** Has the source say that copies of it, saved from now on, are to be kept equal to it. */
+    /** Writes the copy mark to the source, so that a cluster restored from a later snapshot is a migration target. */
     public static void mark(Cluster source) throws IOException {
         source.putOwnId(CopyMark.KEY);
     }
@@ -376,11 +375,7 @@ public final class Migration implements AutoCloseable {
         }
     }
 
-    /**
-     * Has the source take writes again, and the target never be in use.
-     *
-     * @throws IOException if it is already
-     */
+    /** Cancels the migration for good, and lifts the source's fence. Throws if the target has already taken over. */
     public static void giveUp(Cluster source, Cluster target) throws IOException {
         if (!new Promotion(source, target).ruleOut()) {
             throw new IOException(

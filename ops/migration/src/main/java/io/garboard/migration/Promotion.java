@@ -11,20 +11,20 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * The moment at which the target is in use in place of the source, or certainly never will be: each is a transaction in the
- * target, which excludes the other and may be repeated. See {@link Takeover}.
+ * The commit point of a migration, at which the target either takes over or is ruled out for good. Each outcome is an
+ * idempotent transaction in the target, and excludes the other. See {@link Takeover}.
  */
 final class Promotion {
 
     private final Cluster source;
     private final Cluster target;
     private final ByteString sourceId;
-    /** The mark of a copy that was given up: it stays one, so nobody ever uses it. */
+    /** The copy mark's value after a cancelled migration. The target stays marked, so that it is never used. */
     private final ByteString givenUp;
-    /** By which this copy is known from one that is made later at the same place; 0 if it is none. */
+    /** The copy mark's mod revision, which tells this target from a later one at its address; 0 if not a copy. */
     private final long markRevision;
 
-    /** @throws IOException if both are the same */
+    /** @throws IOException if source and target have the same cluster id */
     Promotion(Cluster source, Cluster target) throws IOException {
         this.source = source;
         this.target = target;
@@ -38,7 +38,7 @@ final class Promotion {
         this.markRevision = mark != null && mark.getValue().equals(sourceId) ? mark.getModRevision() : 0;
     }
 
-    /** Whether the target is a copy of the source that nobody uses, and that was not given up. */
+    /** Whether the target was an unused copy of the source, and not ruled out, when this object was created. */
     boolean isPossible() {
         return markRevision > 0;
     }
@@ -47,21 +47,20 @@ final class Promotion {
         return markRevision;
     }
 
-    /** Whether the target is in use in place of the source. */
     boolean isDone() throws IOException {
         return sourceId.equals(target.value(Takeover.KEY)) && target.value(CopyMark.KEY) == null;
     }
 
-    /** Has the target be in use; false if it was given up. */
+    /** Makes the target take over. Returns false if the migration was cancelled. */
     boolean promote() throws IOException {
         return ifCopy(Txns.delete(CopyMark.KEY), Txns.delete(Takeover.SWITCHING_KEY), Txns.put(Takeover.KEY, sourceId))
                 || isDone();
     }
 
     /**
-     * Makes sure that the target never comes into use; false if it is already.
+     * Ensures that the target never takes over. Returns false if it already has.
      *
-     * @throws IOException if it has nothing to do with the source: then another one may be about to take over
+     * @throws IOException if the target is unrelated to the source, since the real target may be about to take over
      */
     boolean ruleOut() throws IOException {
         if (ifCopy(Txns.put(CopyMark.KEY, givenUp)) || givenUp.equals(target.value(CopyMark.KEY))) {
@@ -74,7 +73,7 @@ final class Promotion {
                 + ", and has not taken over from it");
     }
 
-    /** Makes changes unless something has become of the copy since; whether they were made now. */
+    /** Applies the operations to the target if its copy mark is unchanged. Returns whether they were applied. */
     private boolean ifCopy(RequestOp... changes) throws IOException {
         if (!isPossible()) {
             return false;

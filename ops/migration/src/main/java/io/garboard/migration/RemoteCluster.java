@@ -11,12 +11,12 @@ import java.time.Duration;
 import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
 
-/** A cluster that is reached by its clients' addresses, for a command that works on it as a whole. */
+/** A connection to the client endpoints of a migration's source or target. */
 public final class RemoteCluster implements AutoCloseable {
     private final MemberClient client;
     private final Cluster cluster;
 
-    /** @throws IOException if no member answers within the dial timeout. A wrong password fails the first request */
+    /** @throws IOException if no member responds within the dial timeout. A wrong password fails the first request */
     public RemoteCluster(UpstreamConfig config) throws IOException, InterruptedException {
         this(config, config.dialTimeout().toMillis());
     }

@@ -16,18 +16,18 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that changes in a cluster, revision by revision and without a gap, from a revision on. What breaks off is begun anew
- * where it was. Confined to one thread.
+ * Streams all changes of a cluster from a start revision, one revision at a time and without gaps. A broken watch is
+ * reopened where it left off. Confined to one thread.
  */
 final class RevisionStream implements AutoCloseable {
 
     private static final ByteString FIRST_KEY = ByteString.copyFrom(new byte[1]);
     private static final long PAUSE_MILLIS = 200;
 
-    /** What one revision consists of, in its order. */
+    /** The events of one revision, in order. */
     record Change(long revision, List<Event> events) {}
 
-    /** What came before is gone: the copy is too old to go on with. */
+    /** Thrown if the next revision has been compacted, so that the stream cannot continue. */
     static final class CompactedException extends IOException {
 
         private static final long serialVersionUID = 1;
@@ -48,7 +48,7 @@ final class RevisionStream implements AutoCloseable {
         this.nextRevision = nextRevision;
     }
 
-    /** The next change; null if there is none within that time. */
+    /** Returns the next change, or null on timeout. */
     @Nullable
     Change next(long timeoutMillis) throws IOException, InterruptedException {
         long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMillis);

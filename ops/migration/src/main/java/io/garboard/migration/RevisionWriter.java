@@ -27,23 +27,23 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the changes of one cluster in another, each once and in its order, so that they get the same revisions. Many are on
- * their way at a time. Confined to one thread.
+ * Applies the source's changes to the target exactly once and in order, so that they get the same revisions. Writes are
+ * pipelined. Confined to one thread.
  *
- * <p>Each is a transaction that compares twice: {@link Predecessors those before it} are made, and itself is not. So one that
- * overtakes another or comes a second time does nothing, and is made again when it is known how far the cluster has got.
+ * <p>Each change is a transaction with two guards: its {@link Predecessors} are applied, and it is not. A reordered or
+ * duplicate transaction thus has no effect, and missing changes are resent once the target's revision is known.
  */
 final class RevisionWriter {
 
     private static final int UNDER_WAY_MAX = 128;
     private static final long BYTES_MAX = 8 << 20;
     private static final long ANSWER_SECONDS = 30;
-    /** Without getting any further. */
+    /** The maximum number of retries without progress. */
     private static final int ATTEMPTS_MAX = 60;
 
     private static final long PAUSE_MILLIS = 500;
 
-    /** Nothing of the past may come late to a cluster that has taken over. */
+    /** Guards every write, so that a delayed one cannot modify a target that has taken over. */
     private static final Compare IS_COPY = Txns.exists(CopyMark.KEY);
 
     private final Cluster target;
@@ -53,7 +53,7 @@ final class RevisionWriter {
     private long written;
     private Predecessors predecessors = new Predecessors();
 
-    /** A change, and what comes of it: null if it was made, otherwise why not. */
+    /** A change in flight. Its outcome is an empty string if it was applied, and otherwise the reason why not. */
     private static final class Pending implements ResponseCallback<TxnResponse> {
 
         private final Change change;
@@ -98,7 +98,7 @@ final class RevisionWriter {
         this.written = written;
     }
 
-    /** The revision up to which the target has everything for certain. */
+    /** Returns the revision up to which the target is known to have all changes. */
     long written() {
         while (!underWay.isEmpty() && underWay.getFirst().isMade()) {
             remove(underWay.getFirst());
@@ -106,7 +106,7 @@ final class RevisionWriter {
         return written;
     }
 
-    /** Waits for room, then makes a change. */
+    /** Sends a change to the target. Blocks while too many changes or bytes are in flight. */
     void write(Change change) throws IOException, InterruptedException {
         while (underWay.size() >= UNDER_WAY_MAX || (bytes > BYTES_MAX && !underWay.isEmpty())) {
             awaitFirst();
@@ -126,7 +126,6 @@ final class RevisionWriter {
         target.member().kv().txn(target.context(), next.txn, next);
     }
 
-    /** Waits until all changes are made. */
     void flush() throws IOException, InterruptedException {
         while (!underWay.isEmpty()) {
             awaitFirst();
@@ -173,16 +172,12 @@ final class RevisionWriter {
         }
     }
 
-    /**
-     * Something was not made: looks how far the target has got, and sends the rest again.
-     *
-     * @return whether it has got further
-     */
+    /** After a failed write, resends the changes that the target lacks. Returns whether the target had advanced. */
     private boolean goOn() throws IOException, InterruptedException {
         for (Pending one : underWay) {
             var unused = outcome(one);
         }
-        // Something that comes late could take the place of what follows, if what it compares with is gone by then.
+        // Waits out delayed writes. One could otherwise be applied again once the key in its guard is deleted.
         long reached = target.settledRevision();
         long newest = underWay.getLast().change.revision();
         if (reached > newest) {
@@ -233,7 +228,7 @@ final class RevisionWriter {
                 .build());
     }
 
-    /** Its first key is as it was before: a key that was deleted may be there again since. */
+    /** Guards against a duplicate by the first key's mod revision, since a deleted key may have been recreated. */
     private static List<Compare> isNotMade(Change change) {
         Event first = change.events().get(0);
         ByteString key = first.getKv().getKey();
@@ -243,9 +238,9 @@ final class RevisionWriter {
     }
 
     /**
-     * What shows that all changes up to the last one are made, since everything was made that was sent: the last key that was
-     * put is as it was put, so all before it are made and had their keys; and of each change since then, which only deleted, a
-     * key is gone.
+     * Builds the compares which prove that all changes sent since the last flush are applied. The last key that was put
+     * must have that put's revision, which implies all earlier changes. For each later change, which can only have
+     * deleted keys, one of those keys must be absent.
      */
     private static final class Predecessors {
 
@@ -274,7 +269,7 @@ final class RevisionWriter {
             }
         }
 
-        /** Whether it does not show that any more: then one has to wait until they are made. */
+        /** Whether compares can no longer prove that the predecessors are applied, so that the writer must flush. */
         boolean isExhausted() {
             return putIsGone || deletions.size() > DELETIONS_MAX;
         }

@@ -35,7 +35,6 @@ interface Scheduler {
 
     void sleep(long nanos) throws InterruptedException;
 
-    /** The next change; null after the timeout. */
     @Nullable
     Change poll(RevisionStream changes, long timeoutMillis) throws IOException, InterruptedException;
 

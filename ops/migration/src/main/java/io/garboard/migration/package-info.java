@@ -1,6 +1,6 @@
 /**
- * Keeps a cluster equal to another one that is in use, revision by revision, until it takes its place: a client of both, by
- * the ports that a member has. Either may be an etcd or Garboard.
+ * Live migration: replicates a source cluster to a target, revision by revision, until the target takes over. It uses
+ * only the client API, so either cluster may be etcd or Garboard.
  */
 @NullMarked
 package io.garboard.migration;

@@ -14,7 +14,7 @@ import software.amazon.awssdk.http.apache5.Apache5HttpClient;
 import software.amazon.awssdk.http.apache5.ProxyConfiguration;
 import software.amazon.awssdk.utils.AttributeMap;
 
-/** Builds an HTTP client that uses the proxy of the JVM's properties, or else that of the environment. */
+/** Builds an HTTP client that uses the proxy from the system properties, or else from environment variables. */
 final class HttpProxy implements SdkHttpClient.Builder<HttpProxy> {
 
     private final Apache5HttpClient.Builder client;
@@ -33,7 +33,7 @@ final class HttpProxy implements SdkHttpClient.Builder<HttpProxy> {
         return variables.isPresent() ? new HttpProxy(client, variables.get()) : client.proxyConfiguration(properties);
     }
 
-    /** The SDK reads only {@code http.proxyHost}; the JVM's selector also knows {@code https.proxyHost}. */
+    /** Reads the proxy from system properties. The SDK ignores {@code https.proxyHost}, so this asks the JVM too. */
     private static ProxyConfiguration fromProperties(URI endpoint) {
         ProxyConfiguration.Builder builder = ProxyConfiguration.builder().useEnvironmentVariableValues(false);
         Proxy selected = ProxySelector.getDefault().select(endpoint).get(0);
@@ -60,7 +60,7 @@ final class HttpProxy implements SdkHttpClient.Builder<HttpProxy> {
                 variables, direct, client.proxyConfiguration(proxy.build()).buildWithDefaults(defaults));
     }
 
-    /** Chooses for each request, since only the SDK knows the host name that it makes of bucket and region. */
+    /** Decides per request whether to use the proxy, since the SDK derives the host name from bucket and region. */
     private record Routing(ProxyVariables variables, SdkHttpClient direct, SdkHttpClient proxied)
             implements SdkHttpClient {
 

@@ -13,21 +13,21 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * HTTPS_PROXY, HTTP_PROXY and NO_PROXY, in either case. The SDK ignores the first, and in the last it knows neither
- * subdomains nor CIDR blocks. Immutable.
+ * The variables HTTPS_PROXY, HTTP_PROXY and NO_PROXY, in upper or lower case. The AWS SDK ignores HTTPS_PROXY, and
+ * supports neither subdomains nor CIDR blocks in NO_PROXY. Immutable.
  *
  * @param proxy an {@code http} or {@code https} URL with a port
  * @param exceptions the entries of NO_PROXY
  */
 record ProxyVariables(URI proxy, List<String> exceptions) {
 
-    /** What {@link InetAddress#getByName} parses without a DNS lookup. */
+    /** Matches the IP literals that {@link InetAddress#getByName} parses without a DNS lookup. */
     private static final Pattern IP_ADDRESS =
             Pattern.compile("((25[0-5]|2[0-4]\\d|1?\\d?\\d)(\\.(?!$)|$)){4}|\\[[0-9a-f.]*:[0-9a-f:.]*]");
 
-    /** Empty if no proxy is set for endpoints of this scheme. */
+    /** Reads the proxy variables. Returns empty if no proxy is set for endpoints of this scheme. */
     static Optional<ProxyVariables> read(Map<String, String> environment, String scheme) throws IOException {
-        // Released versions apply HTTP_PROXY to https too.
+        // For compatibility with earlier releases, https endpoints fall back to HTTP_PROXY.
         String name =
                 scheme.equals("https") && !variable(environment, "HTTPS_PROXY").isEmpty()
                         ? "HTTPS_PROXY"
@@ -58,7 +58,7 @@ record ProxyVariables(URI proxy, List<String> exceptions) {
                 return url.getPort() > 0 ? url : new URI(url.getScheme() + "://" + url.getRawAuthority() + ":" + port);
             }
         } catch (URISyntaxException e) {
-            // Its message quotes the value, which may hold a password.
+            // Not passed on as the cause: its message quotes the URL, which may contain a password.
         }
         throw new IOException(name + " is not the URL of an HTTP proxy (expected: as in http://proxy.example.com:3128,"
                 + " with special characters of a password percent-encoded)");

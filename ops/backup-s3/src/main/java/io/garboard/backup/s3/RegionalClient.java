@@ -16,7 +16,7 @@ import software.amazon.awssdk.services.s3.model.S3Exception;
  */
 final class RegionalClient implements AutoCloseable {
 
-    /** Servers differ in how they refuse a signature for the wrong region. */
+    /** The HTTP status codes with which different S3 servers reject a signature for the wrong region. */
     private static final Set<Integer> REFUSALS = Set.of(301, 400, 401, 403);
 
     private final S3ClientBuilder builder;
@@ -25,7 +25,7 @@ final class RegionalClient implements AutoCloseable {
     private @Nullable S3Client fallback;
     private volatile @Nullable S3Client chosen;
 
-    /** An empty {@code fallbackRegion} leaves only the builder's region. */
+    /** Creates a client. If {@code fallbackRegion} is empty, only the builder's region is used. */
     RegionalClient(S3ClientBuilder builder, String fallbackRegion) {
         this.builder = builder;
         this.first = builder.build();

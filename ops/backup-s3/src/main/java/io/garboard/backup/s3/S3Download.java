@@ -12,13 +12,13 @@ import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 /** Reads an object, and resumes with a range request when the connection fails or ends early. */
 final class S3Download extends InputStream {
 
-    /** Counted since the last byte received, so that a large object gets through an unreliable network. */
+    /** The retry limit. Any received byte resets the count, so that large downloads survive a flaky network. */
     private static final int RESUMES_MAX = 5;
 
     private final S3Store store;
     private final String key;
     private final @Nullable String etag;
-    /** -1 if the server sent no Content-Length. */
+    /** The object's size, or -1 if the server sent no Content-Length. */
     private final long sizeBytes;
 
     private ResponseInputStream<GetObjectResponse> content;
@@ -82,7 +82,7 @@ final class S3Download extends InputStream {
         closed = false;
     }
 
-    /** A server or proxy may ignore Range or If-Match, and its response must not be spliced in. */
+    /** Whether the response continues the download. A server or proxy may have ignored Range or If-Match. */
     private boolean isRemainder(GetObjectResponse response) {
         String range = response.contentRange();
         boolean atPosition = range != null
@@ -101,7 +101,7 @@ final class S3Download extends InputStream {
         if (position == sizeBytes) {
             content.close();
         } else {
-            // Closing would download the rest in order to reuse the connection.
+            // Abort, because close() would download the rest in order to reuse the connection.
             content.abort();
         }
     }

@@ -16,10 +16,10 @@ import software.amazon.awssdk.services.s3.model.InvalidObjectStateException;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
 import software.amazon.awssdk.services.s3.model.S3Object;
 
-/** Objects whose keys are a prefix and the name. Any thread. */
+/** A backup store in an S3 bucket. An object's key is the prefix followed by the file name. Thread-safe. */
 record S3Store(RegionalClient s3, String bucket, String prefix, UploadEncryption encryption) implements BackupStore {
 
-    /** Tells what went wrong in one sentence, and keeps the rest as the cause. */
+    /** Runs an S3 request, and converts its failure to an IOException that names the bucket and {@code what}. */
     <T> T call(String what, Function<S3Client, T> request) throws IOException {
         try {
             return s3.call(request);
@@ -60,8 +60,8 @@ record S3Store(RegionalClient s3, String bucket, String prefix, UploadEncryption
     }
 
     /**
-     * The prefix under which the objects are listed. Amazon keeps a leading slash. MinIO drops it from the key of every request but a
-     * listing, which shows in that an object listed without it is also found with it.
+     * Returns the prefix to use in listings. Amazon keeps a leading slash, but MinIO drops it in every request except a
+     * listing. MinIO is assumed if an object that is listed without the slash can be read with it.
      */
     private String listedPrefix() throws IOException {
         String bare = prefix.replaceFirst("^/+", "");
@@ -109,20 +109,20 @@ record S3Store(RegionalClient s3, String bucket, String prefix, UploadEncryption
 
     @Override
     public Page listAfter(String name) throws IOException {
-        // Directory buckets neither sort nor seek.
+        // S3 Express directory buckets neither sort their listings nor support start-after.
         if (bucket.endsWith("--x-s3")) {
             return BackupStore.super.listAfter(name);
         }
         String listed = listedPrefix();
         return call("its objects cannot be listed", client -> {
-            // A truncated response can be empty, as among the delete markers of a versioned bucket.
+            // Skip empty pages, which occur among the delete markers of a versioned bucket.
             for (var response : client.listObjectsV2Paginator(request -> request.bucket(bucket)
                     .prefix(listed)
                     .delimiter("/")
                     .startAfter(name.isEmpty() ? null : listed + name))) {
                 List<StoredFile> files = response.contents().stream()
                         .map(object -> new StoredFile(object.key().substring(listed.length()), object.size()))
-                        // For servers that ignore start-after.
+                        // Some servers ignore start-after.
                         .filter(file -> file.name().compareTo(name) > 0)
                         .toList();
                 if (!files.isEmpty()) {

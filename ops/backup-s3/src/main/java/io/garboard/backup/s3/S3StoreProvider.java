@@ -35,8 +35,8 @@ import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
 
 /**
- * {@code type: s3}. Without {@code credentialsFile}, credentials come from where Amazon's programs look for them:
- * environment, {@code ~/.aws}, a token of the cluster, the machine.
+ * Provides the backup store {@code type: s3}. Without {@code credentialsFile}, credentials come from the AWS default
+ * chain: the environment, {@code ~/.aws}, a service account token or the instance's role.
  */
 public final class S3StoreProvider implements BackupStoreProvider {
 
@@ -52,10 +52,7 @@ public final class S3StoreProvider implements BackupStoreProvider {
 
     private static final Duration CONNECT = Duration.ofSeconds(10);
 
-    /**
-     * More than the client keeps connections: servers close those that are idle, and each is tried before a new one is
-     * made.
-     */
+    /** Exceeds the number of pooled connections, since an attempt may fail on each one that a server has closed. */
     private static final int ATTEMPTS = 6;
 
     private final Map<String, String> environment;
@@ -64,7 +61,7 @@ public final class S3StoreProvider implements BackupStoreProvider {
         this(System.getenv());
     }
 
-    /** {@code environment} names the HTTP proxy and the region. */
+    /** Reads the HTTP proxy variables and {@code AWS_REGION} from {@code environment}. */
     S3StoreProvider(Map<String, String> environment) {
         this.environment = environment;
     }
@@ -109,9 +106,9 @@ public final class S3StoreProvider implements BackupStoreProvider {
                 endpoint.isEmpty()
                         ? "https://s3." + (region.isEmpty() ? "" : region + ".") + "amazonaws.com"
                         : endpoint);
-        // One call of the store makes up to two requests: the last part, then the completion of the upload.
+        // Halve the timeout, since a commit makes up to two requests: the last part, and the upload's completion.
         Duration requestTimeout = callTimeout(options).dividedBy(2);
-        // Leaves time to retry on a new connection.
+        // A shorter socket timeout leaves time to retry the request on a new connection.
         Duration socketTimeout = requestTimeout.dividedBy(3);
         S3ClientBuilder builder = S3Client.builder()
                 .credentialsProvider(credentials(options))
@@ -121,9 +118,9 @@ public final class S3StoreProvider implements BackupStoreProvider {
                         .retryStrategy(AwsRetryStrategy.standardRetryStrategy().toBuilder()
                                 .maxAttempts(ATTEMPTS)
                                 .build()))
-                // A round trip less for each file.
+                // Disabling Expect: 100-continue saves one round trip per file.
                 .serviceConfiguration(s3 -> s3.expectContinueEnabled(false))
-                // Other makers' servers refuse what Amazon has added since.
+                // Other vendors' servers reject the newer checksums that the SDK sends by default.
                 .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
                 .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED);
         if (!endpoint.isEmpty()) {
@@ -133,7 +130,7 @@ public final class S3StoreProvider implements BackupStoreProvider {
             builder.region(region.isEmpty() ? Region.US_EAST_1 : Region.of(region));
         }
         try {
-            // Without an endpoint, the SDK reads the variable itself.
+            // Without a custom endpoint, the SDK reads AWS_REGION itself.
             return new RegionalClient(
                     builder,
                     region.isEmpty() && !endpoint.isEmpty()
@@ -168,12 +165,12 @@ public final class S3StoreProvider implements BackupStoreProvider {
         return uri;
     }
 
-    /** Files are read again when they have changed. */
+    /** Returns the credentials provider for these options. Changes to a credentials file need no restart. */
     private static AwsCredentialsProvider credentials(Map<String, String> options) throws IOException {
         String profile = options.getOrDefault(PROFILE, "");
         String file = options.getOrDefault(CREDENTIALS_FILE, "");
         if (file.isEmpty()) {
-            // Otherwise one failed STS call would tie the client to the node's role until a restart.
+            // Do not reuse the last provider, or one failed STS call would select the node's role until a restart.
             DefaultCredentialsProvider.Builder builder =
                     DefaultCredentialsProvider.builder().reuseLastProviderEnabled(false);
             return profile.isEmpty()
@@ -187,8 +184,8 @@ public final class S3StoreProvider implements BackupStoreProvider {
     }
 
     /**
-     * Read for each request: by the time that it was changed, a file that changes just after it was read goes unnoticed for
-     * good. While it is away or half written, what it said before counts. Thread-safe.
+     * Rereads the credentials file for each request, because a check of its modification time can miss a change just
+     * after a read. While the file is missing or malformed, its previous content is used. Thread-safe.
      */
     private static final class CredentialsFile implements Supplier<ProfileFile> {
         private final Path path;
@@ -205,7 +202,7 @@ public final class S3StoreProvider implements BackupStoreProvider {
         }
 
         private ProfileFile read() throws IOException {
-            // The SDK takes a byte order mark for part of the first line.
+            // Strip a byte order mark, which the SDK would treat as part of the first line.
             String text = new String(Files.readAllBytes(path), StandardCharsets.UTF_8).replaceFirst("^\uFEFF", "");
             return ProfileFile.builder()
                     .content(new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8)))
@@ -218,7 +215,7 @@ public final class S3StoreProvider implements BackupStoreProvider {
             try {
                 last = read();
             } catch (IOException | RuntimeException e) {
-                // Whoever writes it is not done yet; if it stays so, the store says what it thinks of the old ones.
+                // The file may be half written. Keep the old credentials; if they are stale, S3 reports that.
             }
             return last;
         }

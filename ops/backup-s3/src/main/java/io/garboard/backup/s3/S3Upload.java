@@ -14,14 +14,12 @@ import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
 
 /**
- * One object on its way. What is longer than a part goes in several, since its length is not known before the end; it
- * is there when the last one is.
- *
- * <p>Each part comes with its MD5: a bucket with object lock demands that, and every server checks it.
+ * Uploads one object of unknown length, as a multipart upload if it exceeds one part. The object appears on commit.
+ * Each part is sent with its MD5, which buckets with object lock require, and which every server verifies.
  */
 final class S3Upload extends BackupStore.NewFile {
 
-    /** S3 takes ten thousand parts: 160 GB. */
+    /** S3 allows 10,000 parts, so this size limits an object to about 160 GB. */
     private static final int PART_BYTES = 16 << 20;
 
     private static final int FIRST_BYTES = 64 << 10;

@@ -1,4 +1,4 @@
-/** Backups in S3, Amazon's or another maker's. */
+/** A backup store for Amazon S3 and compatible servers. */
 @NullMarked
 package io.garboard.backup.s3;
 

@@ -20,8 +20,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The latest changes under each prefix that somebody asks for, from the first question on and for half a minute after the
- * last. Confined to one thread.
+ * Collects the latest changes under each requested prefix. A prefix is watched from its first request until 30 seconds
+ * after its last. Confined to one thread.
  */
 public final class RecentChanges implements AutoCloseable {
 
@@ -29,7 +29,7 @@ public final class RecentChanges implements AutoCloseable {
     private static final int KEY_BYTES_SHOWN = 2_048;
     private static final int PREFIXES_MAX = 16;
     private static final long GIVEN_UP_MILLIS = 30_000;
-    /** More than that between two questions nobody can read: what is behind them is skipped. */
+    /** The limit on events that one request processes. Further events are skipped, as no user could read them. */
     private static final int EVENTS_MAX = 20_000;
 
     private final WatchService watch;
@@ -41,7 +41,7 @@ public final class RecentChanges implements AutoCloseable {
         this.clock = clock;
     }
 
-    /** Events wait in the member until they are asked for: what that may take has a bound there. */
+    /** The watch on one prefix. Between requests, its events wait in the member's bounded watch queue. */
     private final class Watched {
         private final ByteString prefix;
         private final Deque<Change> changes = new ArrayDeque<>();
@@ -100,9 +100,9 @@ public final class RecentChanges implements AutoCloseable {
     }
 
     /**
-     * What has changed since somebody began to ask.
+     * Returns the latest changes under a prefix. The first call starts watching it.
      *
-     * @throws IOException if too many prefixes are asked for at a time
+     * @throws IOException if too many prefixes are being watched
      */
     public ChangesResponse ask(ByteString prefix) throws IOException {
         sweep();
@@ -119,7 +119,7 @@ public final class RecentChanges implements AutoCloseable {
                 .build();
     }
 
-    /** Gives up what nobody has asked for lately. */
+    /** Closes the watches on prefixes that have not been requested recently. */
     public void sweep() {
         long now = clock.millis();
         prefixes.values().removeIf(watched -> closeIfOld(watched, now));

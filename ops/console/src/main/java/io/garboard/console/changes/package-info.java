@@ -1,4 +1,4 @@
-/** What changes under a prefix, as it happens. */
+/** The console's live view of the changes under a key prefix. */
 @NullMarked
 package io.garboard.console.changes;
 

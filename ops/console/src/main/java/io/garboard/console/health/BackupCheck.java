@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** Judges the age of the backups by the reports of whichever member writes them. */
+/** Reports overdue backups and self-tests, based on the health report of the member that writes the backups. */
 public final class BackupCheck implements Check {
     private static final String SAVED = "garboard_backup_saved_timestamp_seconds";
     private static final String PROVEN = "garboard_backup_proven_timestamp_seconds";
@@ -36,7 +36,7 @@ public final class BackupCheck implements Check {
         this.clock = clock;
     }
 
-    /** This member's part of its report. */
+    /** Returns the backup fields of this member's health report. */
     public MemberHealth.Builder own() {
         return MemberHealth.newBuilder()
                 .setBackupSavedMillis((long) (metrics.value(SAVED) * 1e3))
@@ -44,7 +44,7 @@ public final class BackupCheck implements Check {
                 .setBackupProvenMillis((long) (metrics.value(PROVEN) * 1e3));
     }
 
-    /** The writer's last report. It is kept, since it matters most when no member writes. Any thread. */
+    /** Returns the backup writer's last report, even after that member has stopped reporting. Thread-safe. */
     public MemberHealth writer() {
         return writer;
     }
@@ -58,7 +58,7 @@ public final class BackupCheck implements Check {
                 .max(Comparator.comparingLong(MemberHealth::getBackupSavedMillis))
                 .orElse(writer);
         writer = known;
-        // A member of an earlier release may be the writer.
+        // Skip the check if a member of an earlier release reports no health: it may be the backup writer.
         if (metrics.series(SAVED).isEmpty()
                 || all.stream().anyMatch(report -> report.health().isEmpty())) {
             return;
@@ -74,7 +74,7 @@ public final class BackupCheck implements Check {
         }
     }
 
-    /** Or as far in the future: then a clock is wrong, and the age is unknown. */
+    /** Whether the time is over {@code max} in the past, or in the future, where a wrong clock hides the age. */
     private boolean isOlder(long millis, Duration max) {
         return Math.abs(clock.millis() - millis) > max.toMillis();
     }

@@ -4,12 +4,12 @@ import io.garboard.core.service.MemberReport;
 import java.util.List;
 import java.util.Map;
 
-/** Tells a broken link from a member that is down: a third member still reaches the far end. */
+/** Finds broken peer links. If a third member still reaches an unreachable peer, the link is down, not the peer. */
 final class BrokenLinks {
 
     private BrokenLinks() {}
 
-    /** The pairs of member ids, each once. */
+    /** Returns the pair of member ids for each broken link, without duplicates. */
     static List<List<Long>> among(Map<Long, MemberReport> reports) {
         return reports.entrySet().stream()
                 .flatMap(from -> from.getValue().disconnectedIds().stream()

@@ -16,7 +16,7 @@ final class Increase {
         this.windowNanos = window.toNanos();
     }
 
-    /** Takes the counter's value, or NaN if it does not exist. */
+    /** Records the counter's value (NaN if it does not exist), and returns the increase within the window. */
     double update(long nowNanos, double value) {
         if (value > latest) {
             latest = value;

@@ -2,12 +2,12 @@ package io.garboard.console.health;
 
 import io.garboard.core.cluster.LinkError;
 
-/** The next step that follows from a peer connection's error. */
+/** Maps the error of a peer connection to advice for the operator. */
 public final class LinkAdvice {
 
     private LinkAdvice() {}
 
-    /** For a member that is known to run. */
+    /** Returns the advice for an unreachable peer that is known to be running. */
     public static String forRunningMember(LinkError.Kind kind) {
         return switch (kind) {
             case REFUSED -> "Compare its --listen-peer-urls with the member list, and check the firewall.";
@@ -22,7 +22,7 @@ public final class LinkAdvice {
         };
     }
 
-    /** For a member of which only the error is known. */
+    /** Returns the advice for a peer that may be down; {@code ifStopped} if it refuses connections. */
     static String forSilentMember(LinkError.Kind kind, String ifStopped) {
         return switch (kind) {
             case REFUSED -> ifStopped;

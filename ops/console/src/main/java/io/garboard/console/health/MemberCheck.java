@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
-/** The problems that a running member knows by itself: its leader, its disk, the alarms and refused writes. */
+/** Reports the problems that a member sees locally: no leader, a slow or hung disk, alarms and refused writes. */
 public final class MemberCheck implements Check {
     public static final Problem NO_LEADER =
             ProblemCode.NO_QUORUM.of("There is no leader, so writes and linearizable reads fail");
@@ -67,8 +67,8 @@ public final class MemberCheck implements Check {
         }
         long now = nanoClock.getAsLong();
         double slow = slowFsyncNanos.update(now, (double) fsyncs.slowTotalNanos());
-        // By time, since many fast fsyncs would hide slow ones in a mean. On an idle member, under a second says
-        // little.
+        // Report if slow fsyncs take over half of all fsync time, since many fast ones would hide them in a mean. The
+        // minimum of one second avoids false alarms on an idle member.
         if (slow > Math.max(1e9, fsyncNanos.update(now, (double) fsyncs.totalNanos()) / 2)) {
             found.accept(ProblemCode.DISK_SLOW.of(name + " has a slow disk: a recent WAL fsync took "
                     + TimeUnit.NANOSECONDS.toMillis(fsyncs.slowNanos()) + " ms"));

@@ -11,12 +11,12 @@ import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The problems that follow from one member's metrics. */
+/** Derives problems from this member's metrics. */
 public final class MetricCheck implements Check {
     private static final double NEARLY_FULL = 0.8;
     private static final Duration CERTIFICATE_MIN = Duration.ofDays(14);
 
-    /** Holds while the metric exceeds the limit, or its increase does. */
+    /** Reports {@code problem} while the metric, or its {@code increase} if there is one, exceeds the limit. */
     private record Rule(String metric, @Nullable Increase increase, int limit, Problem problem) {}
 
     private final List<Rule> rules = List.of(
@@ -70,7 +70,7 @@ public final class MetricCheck implements Check {
     private final LongSupplier nanoClock;
     private final Map<List<String>, Path> tlsFiles;
 
-    /** @param tlsFiles by the labels {@code use} and {@code file} of their metrics */
+    /** Creates the check. {@code tlsFiles} is keyed by the TLS metrics' labels {@code use} and {@code file}. */
     public MetricCheck(
             MetricReader metrics, InstantSource clock, LongSupplier nanoClock, Map<List<String>, Path> tlsFiles) {
         this.tlsFiles = tlsFiles;
@@ -131,7 +131,7 @@ public final class MetricCheck implements Check {
         if (left.compareTo(CERTIFICATE_MIN) < 0) {
             boolean isCa = "ca".equals(labels.get("file"));
             String file = labels.get("use") + (isCa ? " CA" : " certificate");
-            // A bundle may hold an old CA that nobody uses.
+            // An expired CA is only a warning, because a bundle may contain an old CA that is no longer used.
             ProblemCode code =
                     left.isNegative() && !isCa ? ProblemCode.CERTIFICATE_EXPIRED : ProblemCode.CERTIFICATE_EXPIRING;
             Path path = tlsFiles.get(List.of(labels.getOrDefault("use", ""), labels.getOrDefault("file", "")));

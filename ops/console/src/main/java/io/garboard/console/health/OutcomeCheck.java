@@ -12,10 +12,10 @@ import java.util.Comparator;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
-/** Finds that writes do not commit or reads are not confirmed, whatever the cause. */
+/** Detects failing writes and failing linearizable reads, whatever the cause. */
 public final class OutcomeCheck implements Check {
 
-    /** Longer than a request's timeout, so that one client's failures overlap. */
+    /** How long a failure counts. Exceeds the request timeout, so one client's repeated timeouts leave no gap. */
     private static final Duration WINDOW = Duration.ofSeconds(10);
 
     private static final long PROBE_NANOS = Duration.ofSeconds(4).toNanos();
@@ -63,7 +63,7 @@ public final class OutcomeCheck implements Check {
         }
     }
 
-    /** A connection's error says more than the timeout that follows from it. */
+    /** Adds an error to the problem. Prefers a peer connection's error to the timeout that it causes. */
     private Problem explained(Problem problem, String error) {
         if (error.equals(EtcdError.TOO_MANY_REQUESTS.text())) {
             return problem.withError(error)

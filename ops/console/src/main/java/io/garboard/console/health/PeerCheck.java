@@ -39,12 +39,12 @@ public final class PeerCheck implements Check {
         this.polledNanos = nanoClock.getAsLong();
     }
 
-    /** Of the members that answered the last poll, this one included. Any thread. */
+    /** Returns the reports of the members that responded to the last poll, including this one. Thread-safe. */
     public Collection<MemberReport> reports() {
         return last.reports.values();
     }
 
-    /** The same by name. */
+    /** Returns the reports from the last poll, keyed by member name. */
     public Map<String, MemberReport> reportsByName() {
         Poll poll = last;
         Map<String, MemberReport> named = new HashMap<>();
@@ -57,7 +57,7 @@ public final class PeerCheck implements Check {
         return named;
     }
 
-    /** Empty for a release that reports none. */
+    /** Parses the health section of a report. Returns the default instance if an older release sent none. */
     public static MemberHealth health(MemberReport report) {
         try {
             return MemberHealth.parseFrom(report.health());
@@ -108,11 +108,11 @@ public final class PeerCheck implements Check {
                 String step = peer.getName().isEmpty() && hasLeader
                         ? "It was added, but has never started. Start it, with an empty data directory and --initial-cluster-state=existing, and check the network and the peer certificates."
                         : LinkAdvice.forSilentMember(error.kind(), code.nextStep());
-                // Without a quorum, no member can be removed.
+                // Suggest removing the member only if there is a leader, since a removal needs a quorum.
                 found.accept(down.withError(error).withNextStep(hasLeader ? step + removal(id) : step));
             }
             MemberReport report = reports.getOrDefault(id, MemberReport.NONE);
-            // An earlier release does not judge its own disk.
+            // Members of earlier releases do not report their own slow disks, so check their fsync time here.
             if (report.health().isEmpty() && report.fsyncMillis() > 100) {
                 found.accept(ProblemCode.DISK_SLOW.of(name + " has a slow disk").about(name));
             }

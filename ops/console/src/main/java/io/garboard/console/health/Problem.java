@@ -4,16 +4,16 @@ import io.garboard.console.wire.Finding;
 import io.garboard.core.cluster.LinkError;
 
 /**
- * A condition that a check has found just now.
+ * A problem that a health check has just found.
  *
- * @param subject tells problems of one code apart, and stays the same while the text changes
- * @param text the same on all members that see the same
- * @param error the last one that this member saw; empty if there is none, or the text has it
+ * @param subject distinguishes problems with the same code, and stays constant while the text changes
+ * @param text the description, identical on all members that see the same problem
+ * @param error the last related error on this member; empty if there is none, or if the text includes it
  * @param errorKind a {@link LinkError.Kind} if the error is a peer connection's, otherwise empty
  */
 public record Problem(ProblemCode code, String subject, String text, String nextStep, String error, String errorKind) {
 
-    /** Findings travel to the other members. */
+    /** Texts are truncated to this many characters, because they are sent to the other members. */
     private static final int TEXT_MAX = 1_000;
 
     public Problem about(String other) {

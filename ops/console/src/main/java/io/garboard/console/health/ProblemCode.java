@@ -5,14 +5,14 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** The kinds of problem, worst first. Their codes are in metrics and scripts, and must stay. */
+/** The kinds of problem, worst first. Metrics and scripts use their codes, so the names must not change. */
 public enum ProblemCode {
     CORRUPT_ALARM(
             Severity.URGENT,
             0,
             "disaster-recovery.md#replace-a-corrupt-member",
             "Compare the members' hashes, replace the member that differs, and then disarm the alarm."),
-    // Longer than a restore or a forced continuation needs to reach every member.
+    // The grace period is longer than a restore or --force-new-cluster needs to reach every member.
     CLUSTER_SPLIT(
             Severity.URGENT,
             15,
@@ -34,7 +34,7 @@ public enum ProblemCode {
             "troubleshooting.md#disk-full",
             "Free some space on the backend's disk. If it has enough, look for the backend's error in the log."),
     MEMBER_WAITING(Severity.URGENT, 5, "self-managed.md#when-a-member-waits", "If this lasts, follow the runbook."),
-    // Longer than one failure counts, so that it takes several.
+    // The grace period exceeds OutcomeCheck's window, so that a single failed write is not reported.
     WRITES_FAIL(
             Severity.URGENT,
             11,
@@ -198,7 +198,7 @@ public enum ProblemCode {
             "Look for the restore test in the leader's log. It needs free disk space."),
     BACKUP_STORE_SPLIT(
             Severity.WARNING,
-            // NFS shows a new file after up to a minute, and the member then looks again.
+            // The grace period allows a minute for NFS to show a new file, and another for the next check.
             150,
             "backup-restore.md#stores",
             "Give all members the same bucket or network share, and copy each member's backup files into it."),
@@ -236,7 +236,7 @@ public enum ProblemCode {
 
     private final Severity severity;
 
-    /** How long the condition must last, so that an election or an ordinary start is no problem. */
+    /** How long the condition must last to be reported, so that an election or a normal start is not. */
     final long graceNanos;
 
     private final String runbook;
@@ -261,12 +261,12 @@ public enum ProblemCode {
         return severity == Severity.URGENT;
     }
 
-    /** A page and section under {@code docs/}. */
+    /** Returns the page and section under {@code docs/} that explain how to fix the problem. */
     public String runbook() {
         return runbook;
     }
 
-    /** Whether it can keep users from logging in. {@code /readyz} and {@code /metrics} tell anybody about these. */
+    /** Whether the problem can prevent logins. Such problems are public, on {@code /readyz} and {@code /metrics}. */
     public boolean isOutage() {
         return switch (this) {
             case NO_QUORUM, DISK_HUNG, APPLY_STALLED, MEMBER_WAITING, WRITES_FAIL, READS_FAIL -> true;
@@ -274,12 +274,12 @@ public enum ProblemCode {
         };
     }
 
-    /** Whether it adds nothing to a list that has the other. */
+    /** Whether this problem is only a symptom of {@code other}, and need not be listed with it. */
     public boolean followsFrom(ProblemCode other) {
         return (this == WRITES_FAIL || this == READS_FAIL) && other.isOutage() && other.compareTo(this) < 0;
     }
 
-    /** A command that shows more and changes nothing; empty if there is none. */
+    /** Returns a read-only CLI command that shows details of the problem; empty if there is none. */
     String command() {
         return switch (this) {
             case NOSPACE_ALARM, WRITES_REFUSED, HISTORY_FILLS_QUOTA, QUOTA_NEARLY_FULL, MEMORY_NEARLY_FULL ->
@@ -297,7 +297,7 @@ public enum ProblemCode {
         return new Problem(this, "", text, nextStep, "", "");
     }
 
-    /** Empty for a code of a later release. */
+    /** Parses a code. Returns empty for an unknown one, such as that of a later release. */
     public static Optional<ProblemCode> parse(String code) {
         return Stream.of(values()).filter(known -> known.code().equals(code)).findAny();
     }

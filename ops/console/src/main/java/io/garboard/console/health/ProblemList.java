@@ -15,11 +15,11 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A member's problems, and the log lines for their beginning and end. One thread updates it, and any may read it. */
+/** Holds a member's current problems, and logs when each begins and ends. One thread updates; any may read. */
 public final class ProblemList {
     private static final Logger LOG = LoggerFactory.getLogger(ProblemList.class);
 
-    // The list travels to the other members.
+    // Bounds the list, which is sent to the other members.
     private static final int PER_CODE_MAX = 10;
 
     private record Key(ProblemCode code, String subject) {}
@@ -42,7 +42,7 @@ public final class ProblemList {
         return memberName;
     }
 
-    /** Takes all that the checks have found. Of two with the same code and subject, the first counts. */
+    /** Updates the list with the results of all checks. Of problems with equal code and subject, the first wins. */
     public void update(List<Problem> found) {
         Onset now = new Onset(nanoClock.getAsLong(), clock.millis());
         Set<Key> present = new HashSet<>();
@@ -90,7 +90,7 @@ public final class ProblemList {
         });
     }
 
-    /** Worst first. */
+    /** Returns the current problems, worst first. */
     public List<Finding> findings() {
         return List.copyOf(listed.values());
     }

@@ -5,9 +5,9 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Finds that this member and one of another cluster were meant to be peers.
+ * Reports a split cluster when a member of another cluster contacts this member as its peer.
  *
- * @param foreignCaller who was turned away in the last moments, and why
+ * @param foreignCaller describes a recently rejected peer, and why it was rejected
  */
 public record SplitCheck(Supplier<Optional<String>> foreignCaller) implements Check {
 

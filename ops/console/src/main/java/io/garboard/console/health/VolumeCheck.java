@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** Finds a volume that is nearly full. */
+/** Reports a data volume that is nearly full. */
 public final class VolumeCheck implements Check {
-    /** A tenth of a large shared disk is plenty. */
+    /** A volume with this much free space is never reported, even if that is under a tenth of its size. */
     private static final long AMPLE_BYTES = 10L << 30;
 
     private final String name;
@@ -21,7 +21,7 @@ public final class VolumeCheck implements Check {
         this.directories = directories;
     }
 
-    /** Blocks on a hung volume, so it needs a thread of its own. */
+    /** Measures the free space. Blocks on a hung volume, so it must not run on the health checks' thread. */
     public void measure() {
         // Directories of the same total size count as one volume.
         Map<Long, Problem> problems = new LinkedHashMap<>();

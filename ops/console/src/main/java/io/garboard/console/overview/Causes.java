@@ -15,7 +15,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Each member reports what it sees. This reduces their reports to one entry for each cause, which agrees with the table of members. */
+/** Reduces all members' findings to one entry per root cause, consistent with the overview's member table. */
 final class Causes {
 
     private final List<MemberOverview> members;
@@ -34,11 +34,12 @@ final class Causes {
     }
 
     private void explainRunningMembers() {
-        // A member that waits has said why, and that is why the others miss it. One without an id has no data in use.
+        // A member that is waiting to start reports why, so drop the other members' reports that it is down. A waiting
+        // member without an id has not opened any data.
         Set<String> waiting = new HashSet<>(reporters(ProblemCode.MEMBER_WAITING));
         waiting.addAll(names(
                 member -> member.getRole() == Role.WAITING && member.getId().isEmpty()));
-        // It cannot know of callers whose TLS handshake fails, though.
+        // Keep TLS errors, though: the waiting member does not know of peers whose handshake fails.
         findings.removeIf(finding -> isDown(finding, waiting) && kind(finding) != LinkError.Kind.TLS);
         Set<String> answering = names(member -> member.getRole() != Role.UNREACHABLE);
         Set<String> voting = names(member -> member.getRole() != Role.UNREACHABLE
@@ -68,7 +69,7 @@ final class Causes {
                 : finding);
     }
 
-    /** Replaces the reports of a missing leader, and these of missing members, with one. */
+    /** Merges the NO_QUORUM findings and the {@code cutOff} findings about unreachable members into one. */
     private void fold(List<Finding> cutOff, String text) {
         List<Finding> leaderless = findings.stream()
                 .filter(finding -> is(finding, ProblemCode.NO_QUORUM))
@@ -107,7 +108,7 @@ final class Causes {
                 .orElse(LinkError.Kind.OTHER);
     }
 
-    /** Members of c9857fa0 and earlier send no subject, but begin the text with it. */
+    /** Whether the finding says that one of these members is down. Older releases name it only in the text. */
     private static boolean isDown(Finding finding, Set<String> names) {
         return (is(finding, ProblemCode.MEMBER_DOWN) || is(finding, ProblemCode.LEARNER_DOWN))
                 && (finding.getSubject().isEmpty()

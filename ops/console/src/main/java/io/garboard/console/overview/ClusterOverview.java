@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** How the members are, as they say themselves. For a thread that may block. */
+/** Builds the cluster overview from the status and health that each member reports. */
 public final class ClusterOverview {
     private final io.garboard.core.service.Member member;
     private final ProblemList problems;
@@ -30,12 +30,12 @@ public final class ClusterOverview {
         this.facts = facts;
     }
 
-    /** What keeps users from logging in, which anybody may know. Does not block. */
+    /** Returns only the problems that prevent logins, which unauthenticated callers may see. Does not block. */
     public OverviewResponse outages() {
         return Overviews.partial(problems.memberName(), problems.outages());
     }
 
-    /** Asks all members, and waits for those that answer in time. */
+    /** Queries all members, and blocks until each has responded or timed out. */
     public OverviewResponse read() throws IOException, InterruptedException {
         Answer<MemberListResponse> list = new Answer<>();
         member.cluster().memberList(RequestContext.INTERNAL, MemberListRequest.getDefaultInstance(), list);
@@ -89,7 +89,7 @@ public final class ClusterOverview {
                 .setName(listed.getName())
                 .setHere(listed.getID() == member.header().getMemberId())
                 .setClientUrl(listed.getClientURLsCount() == 0 ? "" : listed.getClientURLs(0));
-        // A name is replicated only once there has been a quorum, and a cloned disk has another member's.
+        // Use the local name. The replicated one is empty until the first quorum, and wrong on a cloned disk.
         if (overview.getHere()) {
             overview.setName(problems.memberName());
         }

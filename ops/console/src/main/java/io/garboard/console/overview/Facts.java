@@ -8,7 +8,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.function.Supplier;
 
-/** The overview's lines on backups, encryption, space and certificates. Any thread. */
+/** Produces the cluster overview's lines on backups, encryption, space and certificates. Thread-safe. */
 public record Facts(
         MetricReader metrics, boolean hasBackups, Supplier<MemberHealth> backupWriter, InstantSource clock) {
     void addTo(OverviewResponse.Builder overview, int alarms, long voters, long reachable) {
@@ -63,7 +63,7 @@ public record Facts(
                         : "; a restore test passed " + age(clock.millis() - proven) + " ago");
     }
 
-    /** A duration in its largest useful unit. */
+    /** Formats a duration in its largest useful unit, such as "3 h". */
     public static String age(long millis) {
         Duration age = Duration.ofMillis(Math.max(0, millis));
         if (age.toHours() >= 2) {

@@ -13,14 +13,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** Combines what several members say. */
+/** Combines the cluster overviews and findings of several members. */
 public final class Overviews {
     private static final Comparator<Finding> WORST_FIRST = Comparator.comparing(
                     (Finding finding) -> !finding.getUrgent())
             .thenComparing(finding -> ProblemCode.parse(finding.getCode()).orElse(ProblemCode.DATA_SET_ASIDE))
             .thenComparing(Finding::getText);
 
-    /** Weakest first: no error, any error, a peer connection's timeout, and then one that names its cause. */
+    /** Ranks findings by their error, vaguest first: none, any, a peer timeout, a peer error with a known cause. */
     static final Comparator<Finding> EVIDENCE = Comparator.comparing(
                     (Finding finding) -> !finding.getErrorKind().isEmpty())
             .thenComparing(finding -> !finding.getError().isEmpty())
@@ -28,7 +28,7 @@ public final class Overviews {
 
     private Overviews() {}
 
-    /** Of a member that cannot or may not say more than this. */
+    /** Returns an overview of one member alone, for when it is still starting or the caller is not authorized. */
     public static OverviewResponse partial(String name, List<Finding> findings) {
         return OverviewResponse.newBuilder()
                 .setPartial(true)
@@ -38,7 +38,7 @@ public final class Overviews {
                 .build();
     }
 
-    /** Of a member that has opened its data, but does not serve clients yet. */
+    /** Marks the responding member as waiting: it has opened its data, but does not serve clients yet. */
     public static OverviewResponse waiting(OverviewResponse overview) {
         OverviewResponse.Builder marked = overview.toBuilder();
         marked.getMembersBuilderList().stream()
@@ -47,7 +47,7 @@ public final class Overviews {
         return marked.build();
     }
 
-    /** Lists a problem that several members report once. */
+    /** Merges the findings that have the same code and text, and sorts the result worst first. */
     static List<Finding> merge(Stream<Finding> findings) {
         Map<List<String>, Finding> merged = new HashMap<>();
         findings.forEach(
@@ -55,7 +55,7 @@ public final class Overviews {
         return merged.values().stream().sorted(WORST_FIRST).toList();
     }
 
-    /** Two members' reports of one problem. The one with the better evidence gives the error and the next step. */
+    /** Merges two reports of one problem. The one with the more specific error supplies the error and the advice. */
     static Finding join(Finding one, Finding other) {
         return (EVIDENCE.compare(one, other) >= 0 ? one : other)
                 .toBuilder()
@@ -69,7 +69,7 @@ public final class Overviews {
                         .build();
     }
 
-    /** Takes the answer that reaches the most members, and adds those that only other answers know. */
+    /** Starts from the overview that reached the most members, and adds the members that only others reached. */
     public static OverviewResponse combine(List<OverviewResponse> answers) {
         List<OverviewResponse> bestFirst = answers.stream()
                 .sorted(Comparator.comparing(OverviewResponse::getPartial)
@@ -81,8 +81,8 @@ public final class Overviews {
         List<Finding> findings = new ArrayList<>(best.getFindingsList());
         for (OverviewResponse answer : bestFirst.subList(1, bestFirst.size())) {
             for (MemberOverview member : reached(answer).toList()) {
-                // Only a member itself knows that it does not serve, and its peers may see a clone's original under its
-                // id.
+                // A member's own WAITING role overrides its peers' view. Only the member knows that it is not serving,
+                // and if it is a clone, its peers may see the original under the same id.
                 boolean overrules = member.getHere() && member.getRole() == Role.WAITING && !answer.getPartial();
                 members.removeIf(known -> isSame(known, member)
                         && (known.getRole() == Role.UNREACHABLE
@@ -108,7 +108,7 @@ public final class Overviews {
         return answer.getMembersList().stream().filter(member -> member.getRole() != Role.UNREACHABLE);
     }
 
-    /** A waiting member may have no id yet. */
+    /** Compares members by id, or by name if one is still waiting to start and has no id. */
     private static boolean isSame(MemberOverview one, MemberOverview other) {
         return (one.getId().isEmpty() || other.getId().isEmpty())
                 ? one.getName().equals(other.getName())

@@ -8,12 +8,12 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
-/** Finds answers that have one cluster id and yet come from several clusters, as after separate restores of one snapshot. */
+/** Detects separate clusters that share one cluster id, as after independent restores of the same snapshot. */
 public final class Splits {
 
     private Splits() {}
 
-    /** Two members that each have a leader, and do not list each other, both take writes. */
+    /** Reports a split if two members each have a leader and do not list each other, since both accept writes. */
     public static Optional<Finding> among(List<OverviewResponse> answers, Instant now) {
         List<OverviewResponse> led = answers.stream()
                 .filter(answer -> !answer.getPartial()
@@ -55,7 +55,10 @@ public final class Splits {
                         && !member.getId().equals(excluded.getId()));
     }
 
-    /** Restored members may have the same id, and sidecars the same client URL. */
+    /**
+     * Whether {@code answer} lists the member that sent {@code other}. Compares id, name and client URL, because
+     * restored members may share an id, and sidecars a URL.
+     */
     private static boolean lists(OverviewResponse answer, OverviewResponse other) {
         return other.getMembersList().stream()
                 .filter(MemberOverview::getHere)

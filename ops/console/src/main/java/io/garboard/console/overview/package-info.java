@@ -1,4 +1,4 @@
-/** How the cluster is, and what to do about what is not well. */
+/** The cluster overview: the state of each member, the current problems, and advice on them. */
 @NullMarked
 package io.garboard.console.overview;
 

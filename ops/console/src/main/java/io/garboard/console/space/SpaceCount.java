@@ -19,8 +19,8 @@ import java.util.Map;
 import java.util.PriorityQueue;
 
 /**
- * Adds up the rows of one range as they are read, which come in the order of their keys; {@link #add} puts ranges together.
- * Memory is bounded, whatever the keys are. Handed from thread to thread; one at a time.
+ * Sums the rows of a range by resource and namespace as they are read, in key order. Memory is bounded for any set of
+ * keys. Confined to one thread at a time.
  */
 final class SpaceCount implements AnswerBuffer {
 
@@ -49,13 +49,13 @@ final class SpaceCount implements AnswerBuffer {
     private long rows;
     private int groupChars;
 
-    /** What the keys up to their last slash have in common: objects of one kind in one namespace. */
+    /** The previous key up to its last slash. Keys that share this prefix have the same resource and namespace. */
     private byte[] prefix = {};
 
     private int prefixLength = -1;
     private Totals current = new Totals();
 
-    /** For engines that copy. */
+    /** A scratch buffer for backends that copy each row instead of exposing their own memory. */
     private ByteBuffer room = ByteBuffer.allocate(0);
 
     private boolean hasCopy;
@@ -87,21 +87,16 @@ final class SpaceCount implements AnswerBuffer {
         }
     }
 
-    /**
-     * Adds the rows of a range.
-     *
-     * @return the answer, whose rows are here and not in it
-     * @throws IOException with the member's reason
-     */
+    /** Reads a range and counts its rows. The returned response may omit the rows. */
     RangeResponse read(KeyReader keys, RangeRequest range) throws IOException, InterruptedException {
         RangeResponse answer = keys.read(range, this);
         takeCopy();
-        // A few rows are not worth a buffer.
+        // The rows of a small result arrive in the response instead of in this buffer.
         answer.getKvsList().forEach(row -> add(row.asReadOnlyByteBuffer(), 0, row.size()));
         return answer;
     }
 
-    /** Takes an encoded {@code mvccpb.KeyValue}. */
+    /** Counts one encoded {@code mvccpb.KeyValue}. */
     private void add(ByteBuffer memory, int offset, int sizeBytes) {
         row.read(memory, offset, sizeBytes);
         rows++;
@@ -123,7 +118,7 @@ final class SpaceCount implements AnswerBuffer {
         if (slash != prefixLength || !Arrays.equals(row.key, 0, slash, prefix, 0, slash)) {
             prefix = Arrays.copyOf(row.key, slash);
             KubernetesKey key = kubernetes.parse(key());
-            // Without a name, what stands for the resource is the last part, which the next key need not have.
+            // Do not cache the prefix of a key without an object name: its last segment is the resource.
             prefixLength = key.name().isEmpty() ? -1 : slash;
             Group group = new Group(key.resource(), key.namespace());
             current = totals(group);
@@ -139,7 +134,7 @@ final class SpaceCount implements AnswerBuffer {
         });
     }
 
-    /** Adds what another range has, which comes behind this one. */
+    /** Merges the counts of the next range into this one. */
     void add(SpaceCount next) {
         rows += next.rows;
         next.groups.forEach((group, more) -> {
@@ -172,7 +167,6 @@ final class SpaceCount implements AnswerBuffer {
         return ByteString.copyFrom(row.key, 0, Math.min(row.keyLength, KEY_BYTES_SHOWN));
     }
 
-    /** So many rows have been added. */
     long rows() {
         return rows;
     }
@@ -182,7 +176,7 @@ final class SpaceCount implements AnswerBuffer {
         return ByteString.copyFrom(row.key, 0, row.keyLength);
     }
 
-    /** Largest first. */
+    /** Returns the totals for each resource and namespace, largest first. */
     List<Usage> usage() {
         return groups.entrySet().stream()
                 .map(entry -> Usage.newBuilder()
@@ -196,12 +190,12 @@ final class SpaceCount implements AnswerBuffer {
                 .toList();
     }
 
-    /** Largest first. */
+    /** Returns the largest objects, in descending order of size. */
     List<ObjectUsage> largest() {
         return objects(largest);
     }
 
-    /** Most written first. */
+    /** Returns the most often written objects, in descending order of writes. */
     List<ObjectUsage> mostWritten() {
         return objects(mostWritten);
     }
@@ -223,7 +217,7 @@ final class SpaceCount implements AnswerBuffer {
                 .toList();
     }
 
-    /** Called before a range is read, and if it is read anew. */
+    /** Resets the counts. Called before a range is read, and again if the read restarts. */
     @Override
     public void clear() {
         hasCopy = false;

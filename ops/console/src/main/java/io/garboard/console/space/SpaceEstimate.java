@@ -12,8 +12,8 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * What fills a store, told within milliseconds, however much it is: goes from one kind of object to the next, of which the
- * key index knows how many there are, and looks at some of each. For a thread that may block.
+ * Estimates the storage usage per resource within milliseconds, for a store of any size. It extrapolates from a few
+ * sampled objects of each resource, and from the key index's count. Calls block.
  */
 final class SpaceEstimate {
 
@@ -22,7 +22,7 @@ final class SpaceEstimate {
 
     private SpaceEstimate() {}
 
-    /** Largest first, and without namespaces. */
+    /** Returns the estimated usage of each resource, largest first, without a breakdown by namespace. */
     static List<Usage> of(KeyReader keys, KubernetesPrefixes kubernetes) throws IOException, InterruptedException {
         List<Usage> kinds = new ArrayList<>();
         ByteString next = firstKey(keys, kubernetes, ByteString.EMPTY);

@@ -24,24 +24,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Knows what fills the store while somebody asks, and a day of its growth always. Everything is counted anew now and then, in
- * small steps that leave most of the time to those who are served; where that takes long, there is an estimate meanwhile.
- *
- * <p>Any thread; the counting is done by one that may block.
+ * Reports storage usage on demand, and always keeps a day of size samples. A request for a stale result triggers a new
+ * scan, which is throttled to leave most of the time to clients. A large store gets an estimate until its first scan
+ * ends. Thread-safe; scans run on the given executor, and block it.
  */
 public final class SpaceMonitor {
 
     private static final Logger LOG = LoggerFactory.getLogger(SpaceMonitor.class);
 
-    /** As many as are counted before anybody notices. */
+    /** Up to this many keys, a scan is fast enough for the first request to wait for it. */
     private static final int COUNTED_AT_ONCE = 50_000;
 
     private static final int PAGE_ROWS = 10_000;
-    /** Of the time that a page took: so much is left to others before the next one. */
+    /** The pause between the pages of a scan, as a multiple of the time that the last page took. */
     private static final int REST = 6;
 
     private static final long FRESH_MILLIS = 30_000;
-    /** Of the time that the last count took: what takes long is not done all the time. */
+    /** A result stays fresh for at least this multiple of its scan's duration, so that long scans run rarely. */
     private static final int PAUSE = 20;
 
     private static final int SAMPLES_MAX = 24 * 60;
@@ -58,7 +57,7 @@ public final class SpaceMonitor {
     private volatile @Nullable Counted latest;
     private volatile int countedPercent;
 
-    /** {@code expiresMillis}: when a request starts the next count; 0 for an estimate. */
+    /** A scan's result. A request after {@code expiresMillis}, which is 0 for an estimate, starts the next scan. */
     private record Counted(SpaceResponse usage, long beganMillis, long expiresMillis) {}
 
     public SpaceMonitor(
@@ -90,8 +89,8 @@ public final class SpaceMonitor {
     }
 
     /**
-     * What is known, and sees to it that the next answer is fresh. Only the first one is waited for: an estimate, if there
-     * is much to count.
+     * Returns the latest usage, and starts a background scan if that is stale. Only the first result has to be waited
+     * for, and for a large store it is an estimate.
      */
     public synchronized CompletableFuture<SpaceResponse> ask() {
         Counted known = latest;
@@ -99,7 +98,7 @@ public final class SpaceMonitor {
             return CompletableFuture.supplyAsync(() -> withFigures(first()), thread);
         }
         if (isOld(known) && countedPercent == 0) {
-            // Already in this response, so that the caller knows to ask again.
+            // Show the scan as started in this response, so that the caller knows to poll again.
             countedPercent = 1;
             thread.execute(() -> refresh(known));
         }
@@ -125,7 +124,7 @@ public final class SpaceMonitor {
         }
     }
 
-    // ---- on the thread that may block ----
+    // The methods below run on the scan thread, and may block.
 
     private Counted first() {
         Counted known = latest;
@@ -175,7 +174,7 @@ public final class SpaceMonitor {
         return new Counted(usage, began, 0);
     }
 
-    /** Every key is counted once, as it is when its turn comes. */
+    /** Scans all keys once. Each page is read at the latest revision, so the result is not a snapshot. */
     private Counted count(boolean inSmallSteps) throws IOException, InterruptedException {
         long began = clock.millis();
         long revision = metrics.value(MemberMetric.CURRENT_REVISION);

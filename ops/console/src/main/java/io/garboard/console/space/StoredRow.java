@@ -3,8 +3,8 @@ package io.garboard.console.space;
 import java.nio.ByteBuffer;
 
 /**
- * What an encoded {@code mvccpb.KeyValue} says of itself before its value begins, read where it lies: of a long row only the
- * first bytes are touched. Used over and over. Confined to one thread.
+ * Parses the key and version of an encoded {@code mvccpb.KeyValue} in place, without touching the value. One instance
+ * is reused for many rows. Confined to one thread.
  */
 final class StoredRow {
 
@@ -20,7 +20,7 @@ final class StoredRow {
 
     private int at;
 
-    /** Reads a row; the buffer's position does not matter and stays. */
+    /** Parses a row. Neither uses nor changes the buffer's position. */
     void read(ByteBuffer memory, int offset, int length) {
         int end = offset + length;
         at = offset;
@@ -36,7 +36,7 @@ final class StoredRow {
                     return;
                 }
                 default -> {
-                    // Whatever comes after the version is not looked for.
+                    // The fields after the version are not needed.
                     return;
                 }
             }

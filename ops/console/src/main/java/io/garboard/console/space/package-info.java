@@ -1,4 +1,4 @@
-/** What fills the store: by kind and namespace, and which objects. */
+/** Storage usage by resource, namespace and object. */
 @NullMarked
 package io.garboard.console.space;
 

@@ -25,26 +25,23 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who reads and writes what. Counts only while somebody asks, and for half a minute after: otherwise a request costs one look
- * at a field. Of thousands a second some stand for all. What is told are the last moments, the same for all who ask. Any thread.
+ * Counts KV requests by client, operation, resource and namespace. It counts only until 30 seconds after the last poll;
+ * otherwise a request costs one volatile read. Above 1,000 requests per second, it samples them. All callers get the
+ * same result, that of the last completed period. Thread-safe.
  */
 public final class TrafficMonitor {
 
     private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(2);
     private static final long GIVEN_UP_NANOS = TimeUnit.SECONDS.toNanos(30);
     private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
-    /** More than these need not be looked at to know who makes them. */
+    /** The maximum sampling rate, which is enough to identify the busy clients. */
     private static final int SAMPLES_A_SECOND = 1_000;
 
     private static final int FLOWS_MAX = 10_000;
     private static final int FLOWS_SHOWN = 500;
     private static final int SLOW_SHOWN = 100;
 
-    /**
-     * What is counted together, by what each request has at hand.
-     *
-     * @param place what keys have in common up to their last slash
-     */
+    /** Groups requests by values that are cheap to get. {@code place} is the key up to its last slash. */
     record Kind(String operation, ByteString place, Caller caller) {
 
         private Flow named(KubernetesPrefixes kubernetes) {
@@ -63,7 +60,7 @@ public final class TrafficMonitor {
         private final LongAdder nanos = new LongAdder();
     }
 
-    /** A slow request, to be named when somebody asks. */
+    /** A slow request. Its resource and client names are resolved only when the monitor is polled. */
     private record Slow(long timeMillis, Kind kind, long tookNanos) {
 
         private SlowRequest named(KubernetesPrefixes kubernetes) {
@@ -79,7 +76,7 @@ public final class TrafficMonitor {
         }
     }
 
-    /** {@code oneOf}: so many requests each that is counted stands for. */
+    /** The counts of one measurement period, in which one of every {@code oneOf} requests is sampled. */
     record Period(long startNanos, int oneOf, ConcurrentMap<Kind, Sum> sums) {
 
         private static Period from(long nanos, int oneOf) {
@@ -94,17 +91,16 @@ public final class TrafficMonitor {
     private final KubernetesPrefixes kubernetes;
     private final InstantSource clock;
     private final LongSupplier nanoClock;
-    /** Guarded by itself. Newest first. */
+    /** The most recent slow requests, newest first. Guarded by itself. */
     private final Deque<Slow> slow = new ArrayDeque<>();
 
-    /** The one that is being counted; null while nobody asks. */
+    /** The period that is being counted; null while no client polls the monitor. */
     private volatile @Nullable Period current;
 
     private volatile long askedNanos;
     /** Guarded by this. */
     private TrafficResponse last = TrafficResponse.getDefaultInstance();
 
-    /** @param nanoClock for durations */
     public TrafficMonitor(KubernetesPrefixes kubernetes, InstantSource clock, LongSupplier nanoClock) {
         this.kubernetes = kubernetes;
         this.clock = clock;
@@ -115,7 +111,7 @@ public final class TrafficMonitor {
         return nanoClock.getAsLong();
     }
 
-    /** Where the next request is to be counted: each one, or of many some. Null if it is not. */
+    /** Decides whether to sample the next request. Returns the period to count it in, or null to skip it. */
     @Nullable
     Period wanted() {
         Period period = current;
@@ -125,9 +121,7 @@ public final class TrafficMonitor {
                 : null;
     }
 
-    /**
-     * Called on loops of the core: nothing here may fail, and what can wait is done when somebody asks.
-     */
+    /** Counts a finished request. Runs on the member's loops, so it must be cheap and must not throw. */
     void count(Period period, RequestContext context, KvTarget target, long startedNanos) {
         long now = nanoTime();
         if (now - askedNanos > GIVEN_UP_NANOS) {
@@ -159,11 +153,11 @@ public final class TrafficMonitor {
         }
         String address = caller.address();
         int port = address.lastIndexOf(':');
-        // That of a unix socket is a path.
+        // The address of a Unix socket is a path, and has no port to strip.
         return port < 0 ? address : address.substring(address.startsWith("/") ? 1 : 0, port);
     }
 
-    /** The last moments; of the first time that somebody asks there is nothing to tell. */
+    /** Returns the traffic of the last completed period. The first call starts the counting, and has no flows. */
     public synchronized TrafficResponse ask() {
         long now = nanoTime();
         askedNanos = now;

@@ -1,4 +1,4 @@
-/** Who reads and writes what, while somebody wants to know. */
+/** On-demand statistics of which clients read and write which resources. */
 @NullMarked
 package io.garboard.console.traffic;
 

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 final class CheckedRows implements AnswerBuffer {
     private final AnswerBuffer target;
 
-    /** Where the last row was given room. It is complete by the next call. */
+    /** The last row's buffer, not checked yet. The caller fills it before its next call to this object. */
     private @Nullable ByteBuffer unchecked;
 
     private boolean found;

@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
-/** The KV service above encryption. It rejects changes to {@link ReservedKeys}, and lets no ciphertext in or out. */
+/** The client-facing KV service. Rejects changes to {@link ReservedKeys}, and lets no ciphertext in or out. */
 final class ClientKv implements KvService {
 
     private static final String CIPHERTEXT_WRITTEN = "garboard: the value is already encrypted by Garboard."

@@ -40,7 +40,7 @@ final class ClientLease implements LeaseService {
             upstream.lease().revoke(context, request, callback);
             return;
         }
-        // Read anew: a proxy may have registered since the last refresh.
+        // Read the registry from etcd, since a proxy may have registered after the last refresh.
         upstream.kv().range(RequestContext.INTERNAL, ProxyRegister.READ, callback.<RangeResponse>then(shared -> {
             if (shared.getKvsList().stream().anyMatch(row -> isReserved(row, request.getID()))) {
                 callback.fail(EtcdError.PERMISSION_DENIED, ReservedKeys.ERROR);

@@ -25,9 +25,9 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The upstream's KV service below encryption. A put under a current, former or configured prefix is wrapped in a
- * transaction that compares the encryption state. If the state has changed, it fails with ENCRYPTION_CHANGED and the
- * encryption layer retries. Other requests pass through unchanged.
+ * The KV service between the encryption layer and the upstream etcd. A put under a current, former or configured
+ * encrypted prefix is wrapped in a transaction that compares the encryption state. If the state has changed, the put
+ * fails with ENCRYPTION_CHANGED, and the encryption layer retries. Other requests pass through unchanged.
  */
 final class GuardedKv implements KvService {
 
@@ -51,9 +51,7 @@ final class GuardedKv implements KvService {
         this.configured = configured;
     }
 
-    /**
-     * Fails the request if the registration is stale: the other proxies may have changed the state without this one.
-     */
+    /** Fails the request if this proxy's registration is stale, since the encryption state may have changed. */
     private boolean isCurrent(ResponseCallback<?> callback) {
         if (registration.isCurrent()) {
             return true;
@@ -66,7 +64,7 @@ final class GuardedKv implements KvService {
         return configured.match(key) || now.prefixes().match(key);
     }
 
-    /** Whether the key is configured to be encrypted, and is not yet. */
+    /** Whether the key is under a configured prefix for which encryption has not started yet. */
     private boolean isPending(SharedState now, ByteString key) {
         return configured.match(key)
                 && !KeyPrefixes.of(now.state().getSecretPrefixesList()).match(key);
@@ -133,7 +131,7 @@ final class GuardedKv implements KvService {
         }
     }
 
-    /** Executes {@code operation} only if the state is still {@code now}. */
+    /** Executes {@code operation} only if the encryption state in etcd still equals {@code now}. */
     private <T> void guard(
             RequestContext context,
             SharedState now,
@@ -143,7 +141,7 @@ final class GuardedKv implements KvService {
         if (!shared.isUsable(callback)) {
             return;
         }
-        // A premature write still sends the comparison: encryption may have started since the last refresh.
+        // If the prefix is not encrypted yet, send only the comparison: encryption may have just started.
         boolean isPremature = !rollout.isInProgress() && puts(operation, key -> isPending(now, key));
         TxnRequest guarded = TxnRequest.newBuilder()
                 .addCompare(now.isCurrent())
@@ -163,7 +161,7 @@ final class GuardedKv implements KvService {
         }));
     }
 
-    /** Needs no comparison: a delete writes no value, and returns previous values as they are stored. */
+    /** Deletes without checking the encryption state: no value is written, and old values are returned as stored. */
     @Override
     public void deleteRange(
             RequestContext context, DeleteRangeRequest request, ResponseCallback<DeleteRangeResponse> callback) {

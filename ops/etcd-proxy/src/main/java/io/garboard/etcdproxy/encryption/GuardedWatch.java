@@ -7,7 +7,7 @@ import io.garboard.encryption.member.ForwardingWatchStream;
 import io.garboard.etcd.wire.WatchResponse;
 import org.jspecify.annotations.Nullable;
 
-/** The upstream's Watch service below encryption. Events wait while this proxy may lack their keys. */
+/** Wraps the upstream's Watch service, and holds events back while this proxy may lack the keys to decrypt them. */
 record GuardedWatch(WatchService upstream, Registration registration) implements WatchService {
 
     @Override

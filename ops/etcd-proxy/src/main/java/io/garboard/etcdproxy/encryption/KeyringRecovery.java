@@ -19,18 +19,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Handles a state that no proxy wrote: its key was deleted or overwritten directly in the upstream, or the upstream was restored.
+ * Handles an encryption state that no proxy wrote: its key was deleted or overwritten directly in the upstream etcd, or
+ * that etcd was restored. Confined to one thread.
  *
- * <p>The stored values decide. A state is used for writes only if it has the key of every ciphertext. If the stored state does
- * not and the one in memory does, that one is written back. If neither does, writes are blocked, since a second keyring would
- * leave no single state that decrypts everything. Confined to one thread.
+ * <p>A state is used for writes only if it has the data key of every stored ciphertext. If only the state in memory
+ * does, it is written back. If neither does, writes are blocked, since a second keyring would leave no single state
+ * that decrypts everything.
  */
 final class KeyringRecovery {
 
     private static final Logger LOG = LoggerFactory.getLogger(KeyringRecovery.class);
     private static final String KEY = SharedState.KEY.toStringUtf8();
 
-    /** A check reads every value under the prefixes, so a failed one is not repeated at once. */
+    /** The delay before a failed keyring check is repeated. Each check reads every encrypted value. */
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private final KvService upstream;
@@ -80,14 +81,14 @@ final class KeyringRecovery {
         seenNanos = nanoClock.getAsLong();
     }
 
-    /** Returns the error, or an empty text. */
+    /** Adopts the stored state, or writes {@code known} back. Returns why neither is safe, or an empty string. */
     private String check(SharedState known, SharedState stored, long revision, List<ByteString> configured)
             throws IOException {
         Set<Prefix> prefixes = new LinkedHashSet<>(Prefix.of(known.state()));
         prefixes.addAll(Prefix.of(stored.state()));
         configured.forEach(prefix -> prefixes.add(new Prefix(prefix)));
         long unreadable = rows.newestUnreadable(stored, prefixes, revision);
-        // Even if no current value needs the keyring, history may, and new values must not be stored in clear.
+        // Even if no current value needs the keyring, old revisions may, and new values must still be encrypted.
         boolean isLost = stored.keyring() == null && !configured.isEmpty();
         boolean isRolledBack = stored.modRevision() > known.modRevision() && known.follows(stored);
         if (known.keyring() != null
@@ -106,7 +107,7 @@ final class KeyringRecovery {
                     + " does not hold a valid keyring. Restore it, or delete it in the upstream if nothing is encrypted";
         }
         if (stored.conflictsWith(known)) {
-            // The unwrapped keys in memory never go back to an earlier generation.
+            // A restart is needed, because the keyring in memory never reverts to an earlier generation.
             return "the upstream was restored to an older keyring than this proxy has in memory. Restart this proxy";
         }
         shared.adopt(stored, known);

@@ -38,7 +38,7 @@ record Prefix(ByteString pattern) {
         return ByteString.copyFrom(new byte[1]);
     }
 
-    /** The next page of keys from {@code from} on that may be under one of the prefixes; null if there can be none. */
+    /** Returns a request for the next range at or after {@code from} that may match a prefix; null at the end. */
     static RangeRequest.@Nullable Builder next(Collection<Prefix> prefixes, ByteString from) {
         RangeRequest.Builder first = null;
         for (Prefix prefix : prefixes) {

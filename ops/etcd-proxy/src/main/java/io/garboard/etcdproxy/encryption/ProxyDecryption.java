@@ -30,14 +30,14 @@ public final class ProxyDecryption {
     private final @Nullable KeyringEditor keys;
     private final ValueCipher cipher = new ValueCipher(new SecureRandom());
 
-    /** Newest first: the key service may have dropped the key that wrapped an older one. */
+    /** The snapshot's keyrings, newest first: the key service may have dropped the key that wrapped an older one. */
     private final Deque<Keyring> keyrings = new ArrayDeque<>();
 
     private final Map<CiphertextHeader, UnwrappedKeyring> unwrapped = new HashMap<>();
 
     /**
-     * @param states the values that {@link ProxyKeys#ENCRYPTION} has in the snapshot, oldest first
-     * @param keys null only if all of those are empty
+     * Parses the keyrings in {@code states}, the values that {@link ProxyKeys#ENCRYPTION} has in the snapshot, oldest
+     * first. {@code keys} may be null only if all of those values are empty.
      */
     public ProxyDecryption(List<ByteString> states, @Nullable KeyringEditor keys) {
         this.keys = keys;
@@ -52,13 +52,13 @@ public final class ProxyDecryption {
     }
 
     /**
-     * The row with its value in clear.
+     * Returns the row with its value decrypted.
      *
-     * @throws IOException if the value is damaged or its key is not available
+     * @throws IOException if the value is corrupt or its key is not available
      */
     public KeyValue decrypt(KeyValue row) throws IOException {
         ByteString value = row.getValue();
-        // A proxy of an earlier release that lost its keyring encrypted the ciphertext again.
+        // Decrypt repeatedly: after losing its keyring, a proxy of an earlier release encrypted values twice.
         for (CiphertextHeader header = CiphertextHeader.of(value);
                 header != null;
                 header = CiphertextHeader.of(value)) {

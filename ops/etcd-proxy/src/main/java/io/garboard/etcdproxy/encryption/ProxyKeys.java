@@ -2,7 +2,7 @@ package io.garboard.etcdproxy.encryption;
 
 import com.google.protobuf.ByteString;
 
-/** The keys that encrypting proxies keep in their upstream. */
+/** The etcd keys under which encrypting proxies keep their shared state in the upstream cluster. */
 public final class ProxyKeys {
 
     /** Holds the encryption state, which includes the wrapped keyring. */

@@ -34,7 +34,7 @@ import java.util.function.Supplier;
 final class ProxyRegister {
 
     static final ByteString PREFIX = ProxyKeys.PROXIES;
-    /** '0' is the byte after '/'. */
+    /** The range end of {@link #PREFIX}: '0' is the byte after '/'. */
     static final ByteString PREFIX_END = ByteString.copyFromUtf8("/garboard/proxies0");
 
     /** The prefix of all keys that the proxies share. */
@@ -45,7 +45,7 @@ final class ProxyRegister {
     /** How long a dead proxy stays registered. */
     static final long TTL_SECONDS = 10;
 
-    /** How long a proxy may serve after it last read the register. */
+    /** How long a proxy may serve after it last read the registry. */
     static final long CURRENT_NANOS = TimeUnit.SECONDS.toNanos(TTL_SECONDS) * 8 / 10;
 
     /** Reads all shared keys, oldest first. */
@@ -56,14 +56,10 @@ final class ProxyRegister {
             .setSortOrder(SortOrder.ASCEND)
             .build();
 
-    /** A proxy and the status it has published. */
+    /** A registered proxy, and the status that it has published. */
     record Registered(long id, boolean self, ProxyPresence presence) {}
 
-    /**
-     * The shared keys at one revision.
-     *
-     * @param proxies oldest first
-     */
+    /** The proxy registry and the encryption state at one revision. {@code proxies} is sorted oldest first. */
     record Register(List<Registered> proxies, SharedState encryption, long revision) {
 
         boolean isLedBySelf() {
@@ -91,7 +87,6 @@ final class ProxyRegister {
         this.encryption = encryption;
     }
 
-    /** A unary method of one of the upstream's services. */
     interface Method<Q, T> {
         void call(RequestContext context, Q request, ResponseCallback<T> callback);
     }
@@ -136,11 +131,11 @@ final class ProxyRegister {
         }
     }
 
-    /** Has the next {@link #keep} write this proxy's key again if it was deleted or overwritten in the upstream. */
+    /** Makes the next {@link #keep} rewrite this proxy's key if it was deleted or overwritten in the upstream. */
     void verify(Register read) {
         if (!read.proxies().contains(new Registered(id, true, published))) {
             published = ProxyPresence.getDefaultInstance();
-            // The keys of other proxies may be gone too: they get time to register again.
+            // Other proxies' keys may be gone too, so restart the wait that gives them time to register.
             sinceNanos = nanoClock.getAsLong();
         }
     }
@@ -150,7 +145,7 @@ final class ProxyRegister {
         return lease != 0 && nanoClock.getAsLong() - sinceNanos > TimeUnit.SECONDS.toNanos(TTL_SECONDS);
     }
 
-    /** Any thread. */
+    /** Reads the registered proxies and the encryption state from the upstream. Thread-safe. */
     Register read() throws IOException {
 
         RangeResponse response = await(upstream.kv()::range, READ);
@@ -167,7 +162,7 @@ final class ProxyRegister {
         return new Register(proxies, encryption, response.getHeader().getRevision());
     }
 
-    /** Empty for a key that no proxy wrote. */
+    /** Parses a proxy's registration. Returns empty if the key or value is malformed. */
     private Optional<Registered> registered(KeyValue row) {
         try {
             long other =

@@ -11,8 +11,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.LongSupplier;
 
 /**
- * Keeps this proxy in the {@link ProxyRegister}. The others stop waiting for a proxy whose registration has expired, so it must stop
- * serving before then. {@link #renew} is confined to one thread.
+ * Keeps this proxy in the {@link ProxyRegister}. Other proxies change the encryption state without waiting for an
+ * expired proxy, so this one must stop serving before it expires. {@link #renew} is confined to one thread.
  */
 final class Registration {
     private final ProxyRegister register;
@@ -40,7 +40,10 @@ final class Registration {
         shared.publish(read(false).encryption());
     }
 
-    /** A proxy without encryption registers only once it sees another, so that an unencrypted upstream gets no keys. */
+    /**
+     * Renews the registration and refreshes the shared state. A proxy without encryption registers only once it sees
+     * another proxy, so that nothing is written to an unencrypted upstream.
+     */
     Register renew(PeerEncryptionResponse own) throws IOException {
         long began = nanoClock.getAsLong();
         boolean configured = own.getConfigured();
@@ -59,7 +62,7 @@ final class Registration {
         recovery.reconcile(known, all, own.getPrefixesList());
         rollout.detect(all);
         renewedNanos = began;
-        // After a slow renewal a task queues itself again, and must wait for the next one.
+        // Run only the tasks queued so far. After a slow renewal, a task requeues itself for the next one.
         for (int count = waiting.size(); count > 0; count--) {
             waiting.remove().run();
         }
@@ -70,14 +73,14 @@ final class Registration {
         try {
             register.keep();
         } catch (RefusedException e) {
-            // Under an alarm nobody can write, so no rule can change either.
+            // Tolerate alarms: while etcd rejects all writes, the encryption state cannot change either.
             if (e.error() != EtcdError.NO_SPACE && e.error() != EtcdError.CORRUPT) {
                 throw e;
             }
         }
     }
 
-    /** With authentication on in the upstream, proxies can share no state, and so cannot encrypt. */
+    /** Reads the registry. If etcd's authentication denies that, only a proxy without encryption can continue. */
     private Register read(boolean configured) throws IOException {
         try {
             return register.read();
@@ -99,7 +102,7 @@ final class Registration {
         return nanoClock.getAsLong() - renewedNanos < ProxyRegister.CURRENT_NANOS;
     }
 
-    /** As {@link #isCurrent}; if false, {@code later} runs after the next renewal. */
+    /** Whether this proxy's registration is fresh enough to serve. If not, runs {@code later} after its renewal. */
     boolean isCurrentOrElse(Runnable later) {
         if (isCurrent()) {
             return true;

@@ -26,7 +26,10 @@ final class ReservedKeys {
         return ProxyKeys.contains(key) || MIGRATION.contains(key);
     }
 
-    /** @param inUse whether any proxy encrypts; if none does, a client may delete the whole key space, as in etcd */
+    /**
+     * Whether the request deletes a reserved key. Unless encryption is {@code inUse}, a client may still delete the
+     * whole key space, as in etcd.
+     */
     static boolean areDeletedBy(DeleteRangeRequest request, boolean inUse) {
         ByteString key = request.getKey();
         if (request.getRangeEnd().isEmpty()) {

@@ -11,13 +11,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks prefixes that are configured but not yet encrypted. While another proxy has a different configuration, writes under them
- * pass in clear: rejecting them would turn a rolling restart into an outage. Thread-safe.
+ * Tracks prefixes that are configured but not yet encrypted. While another proxy has a different configuration, writes
+ * under them are stored in plaintext: rejecting them would turn a rolling restart into an outage. Thread-safe.
  */
 final class Rollout {
     private static final Logger LOG = LoggerFactory.getLogger(Rollout.class);
 
-    /** Time for all proxies to register, and as much again for the key service. */
+    /** How long to wait for encryption to start: one TTL for proxies to register, and one for the key service. */
     private static final long START_NANOS = TimeUnit.SECONDS.toNanos(2 * ProxyRegister.TTL_SECONDS);
 
     private final SharedStateKey shared;

@@ -49,10 +49,7 @@ public final class SharedEncryption implements EncryptionService, AutoCloseable 
     private volatile boolean isLeader;
     private String lastError = "";
 
-    /**
-     * @param name this proxy's, for status reports
-     * @throws IOException if the state cannot be read
-     */
+    /** Reads the encryption state from the upstream. {@code name} identifies this proxy in status reports. */
     public SharedEncryption(Member upstream, String name, LongSupplier nanoClock) throws IOException {
         this.upstream = upstream;
         this.nanoClock = nanoClock;
@@ -101,7 +98,7 @@ public final class SharedEncryption implements EncryptionService, AutoCloseable 
         return INTERVAL_MILLIS;
     }
 
-    /** The layer below encryption, for a proxy that is configured with these prefixes. */
+    /** Returns the view of the upstream that the encryption layer wraps, given this proxy's configured prefixes. */
     public Member guarded(List<String> configured) {
         KeyPrefixes prefixes = KeyPrefixes.of(MemberEncryption.bytes(configured));
         return new MemberView(
@@ -111,9 +108,9 @@ public final class SharedEncryption implements EncryptionService, AutoCloseable 
     }
 
     /**
-     * The member as clients get it: they can neither change the proxies' keys nor read or write ciphertext.
+     * Returns the view for clients, who can neither change the proxies' keys nor read or write ciphertext.
      *
-     * @param decrypting {@link #guarded} with encryption around it
+     * @param decrypting the result of {@link #guarded}, wrapped in the encryption layer
      */
     public Member forClients(Member decrypting) {
         return new MemberView(
@@ -149,7 +146,7 @@ public final class SharedEncryption implements EncryptionService, AutoCloseable 
         reencryption.rewrite(step, callback);
     }
 
-    /** All proxies must be configured first. */
+    /** Returns false, because encryption starts only after all proxies are configured for it. */
     @Override
     public boolean encryptsAtOnce() {
         return false;
@@ -157,7 +154,7 @@ public final class SharedEncryption implements EncryptionService, AutoCloseable 
 
     @Override
     public void plainRows(RowDecryptor plainRows) {
-        // The upstream hashes the ciphertext.
+        // No decryptor is needed: the upstream etcd computes its hashes over the ciphertext.
     }
 
     @Override

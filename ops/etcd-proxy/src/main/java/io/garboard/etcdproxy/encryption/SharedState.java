@@ -20,11 +20,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * One revision of the encryption state in the upstream.
  *
- * @param modRevision of the state's key; 0 if it does not exist
- * @param rules apply to puts while the key is at this revision
- * @param prefixes those that may hold ciphertext
+ * @param modRevision the mod revision of the state's key; 0 if the key does not exist
+ * @param rules the rules that puts must satisfy while the key is at this revision
+ * @param prefixes the prefixes that may hold ciphertext
  * @param keyring null if the state has none
- * @param isMalformed whether the key holds something that no proxy wrote; the state is then empty
+ * @param isMalformed whether the key's value cannot be parsed; the state is then empty
  */
 record SharedState(
         EncryptionState state,
@@ -77,7 +77,7 @@ record SharedState(
         return keyring != null && prefixes.match(key) && header.isIn(keyring);
     }
 
-    /** Whether the proxies' own changes lead from {@code earlier} to this state. */
+    /** Whether this state can result from {@code earlier} through the proxies' regular transitions. */
     boolean follows(SharedState earlier) {
         if (isMalformed || state.getVersion() < earlier.state.getVersion()) {
             return false;
@@ -100,7 +100,7 @@ record SharedState(
     }
 
     private static boolean descends(Keyring later, Keyring earlier) {
-        // After a rollback an epoch number can be given to a second key; the creation time tells them apart.
+        // After a rollback, two data keys can have the same epoch number, so compare their creation times too.
         return later.id().equals(earlier.id())
                 && later.generation() >= earlier.generation()
                 && earlier.inUse().stream().allMatch(epoch -> later.epoch(epoch.number())

@@ -14,8 +14,8 @@ final class SharedStateChanges {
     private SharedStateChanges() {}
 
     /**
-     * New prefixes are encrypted in two steps. This is the first: it lists them as former prefixes, so that proxies
-     * expect ciphertext there. Encryption starts once all proxies have seen that.
+     * If the change adds encrypted prefixes, returns a change that only announces them. It lists them as former
+     * prefixes, so that proxies expect ciphertext there. Encryption starts once all proxies have seen that.
      */
     static EncryptionChange announcing(EncryptionState old, EncryptionChange change) {
         Set<ByteString> known = new HashSet<>(old.getSecretPrefixesList());
@@ -50,7 +50,7 @@ final class SharedStateChanges {
                 : next.toBuilder().setPlainUntilRevision(Long.MAX_VALUE).build();
     }
 
-    /** History may hold ciphertexts below former prefixes, until {@link #forgettingHistory}. */
+    /** Keeps the old keyring and former prefixes, which old revisions need until {@link #forgettingHistory}. */
     static EncryptionState keepingKeys(EncryptionState old, EncryptionState next) {
         return next.toBuilder()
                 .setKeyring(old.getKeyring())

@@ -31,7 +31,7 @@ final class SharedStateKey {
         return current;
     }
 
-    /** The listener gets later states, not the current one. */
+    /** Adds a listener for later state changes. It is not called with the current state. */
     void listen(Consumer<EncryptionState> listener) {
         listeners.add(listener);
     }
@@ -45,14 +45,14 @@ final class SharedStateKey {
         error = text;
     }
 
-    /** Takes a state that follows from the current one. Any other is left to {@link KeyringRecovery}. */
+    /** Makes {@code next} current if it is a valid successor. Other states are left to {@link KeyringRecovery}. */
     synchronized void publish(SharedState next) {
         if (next.modRevision() > current.modRevision() && next.follows(current)) {
             set(next);
         }
     }
 
-    /** Takes a state that was checked against the stored values, unless {@code known} is no longer the current one. */
+    /** Installs a state that was checked against the stored values, unless {@code known} is no longer current. */
     synchronized void adopt(SharedState checked, SharedState known) {
         if (current.modRevision() == known.modRevision()) {
             set(checked);

@@ -27,7 +27,7 @@ final class StateTransitions {
 
     /** The upstream's revision at the last {@link #survey}. */
     private volatile long surveyRevision;
-    /** The state version that all proxies had seen then. */
+    /** The state version that all proxies had seen at the last {@link #survey}. */
     private volatile long seenVersion;
 
     StateTransitions(SharedStateKey shared, ProxyRegister register, UpstreamRows rows) {
@@ -36,7 +36,7 @@ final class StateTransitions {
         this.rows = rows;
     }
 
-    /** The status that each proxy last registered. Blocks. */
+    /** Reads the encryption status that each proxy last published. Blocks. */
     List<MemberAnswer> survey(Supplier<PeerEncryptionResponse> ownStatus) throws IOException {
         Register all = register.read();
         long completeIndex = shared.current().state().getReencryption().getCompleteIndex();
@@ -57,12 +57,15 @@ final class StateTransitions {
         return statuses;
     }
 
-    /** New prefixes are only announced. The change then fails, and succeeds on a retry once all proxies have seen them. */
+    /**
+     * Applies a change. If it adds prefixes, the first call only announces them to the other proxies, and fails. A
+     * retry succeeds once all proxies have seen them.
+     */
     void change(EncryptionChange change, ResponseCallback<EncryptionState> callback) {
         SharedState old = shared.current();
         EncryptionChange allowed = SharedStateChanges.announcing(old.state(), change);
         if (change.getStartReencryption() && seenVersion < old.state().getVersion()) {
-            // Some proxy has not seen the announcement.
+            // Some proxy has not seen the current state yet, which may announce new prefixes.
             callback.fail(EtcdError.ENCRYPTION_CHANGED);
             return;
         }
@@ -73,7 +76,7 @@ final class StateTransitions {
         }
         boolean isWholeChange = allowed.equals(change);
         if (!isWholeChange && next.getReencryption().getComplete()) {
-            // Otherwise the announced prefixes would count as obsolete, and be dropped.
+            // Advance the completion revision, or the announced prefixes would be dropped as obsolete.
             next = next.toBuilder()
                     .setReencryption(next.getReencryption().toBuilder().setCompleteIndex(surveyRevision))
                     .build();
@@ -91,7 +94,7 @@ final class StateTransitions {
         }));
     }
 
-    /** Fails if a proxy has registered since the survey. */
+    /** Returns a comparison that fails if a proxy has registered since the last {@link #survey}. */
     private Compare noNewProxy() {
         return Txns.createRevision(ProxyRegister.PREFIX, CompareResult.LESS, surveyRevision + 1)
                 .setRangeEnd(ProxyRegister.PREFIX_END)

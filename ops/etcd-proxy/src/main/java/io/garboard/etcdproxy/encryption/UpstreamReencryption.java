@@ -59,7 +59,10 @@ record UpstreamReencryption(SharedStateKey shared, UpstreamRows rows) {
                 .build());
     }
 
-    /** If encryption is turned off between its announcement and its start, only a re-encryption removes the keyring. */
+    /**
+     * Starts a re-encryption if encryption was announced, but turned off before it began. Nothing else would remove the
+     * unused keyring.
+     */
     void withdrawAnnouncement(PeerEncryptionResponse own) throws IOException {
         SharedState now = shared.current();
         if (now.keyring() != null

@@ -23,12 +23,12 @@ import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the upstream's rows under the encrypted prefixes, without decrypting them. Any thread; reads block. */
+/** Reads the upstream's rows under the encrypted prefixes, without decrypting them. Thread-safe; reads block. */
 final class UpstreamRows {
 
     /** A rewrite takes one operation per row and one for the state; etcd allows 128 in a transaction. */
     private static final int ROWS_MAX = 50;
-    /** Precedes the key in a cursor: the upstream is scanned by key, not by revision. */
+    /** Fills the revision part of a scan cursor with zeros, since the upstream is scanned by key. */
     private static final byte[] CURSOR_START = new byte[Long.BYTES];
 
     private static final int PAGE_ROWS = 200;
@@ -67,7 +67,7 @@ final class UpstreamRows {
         return ByteString.copyFrom(CURSOR_START).concat(last).concat(ZERO).toByteArray();
     }
 
-    /** Garboard's own keys stay in clear, and another keyring's ciphertext must not be encrypted a second time. */
+    /** Returns false for Garboard's own keys, which stay in plaintext, and for another keyring's ciphertext. */
     private static boolean mayRewrite(SharedState state, KeyValue row) {
         CiphertextHeader header = CiphertextHeader.of(row.getValue());
         if (header == null) {

@@ -33,11 +33,11 @@ import java.util.Collection;
  */
 public final class Takeover {
 
-    /** Written to the target to commit the switch. Its value is the source's id, as in {@code CopyMark.valueOf}. */
+    /** The key written to the target to commit the switch. Its value is the source's {@code CopyMark.valueOf} id. */
     public static final ByteString KEY = ByteString.copyFromUtf8("/garboard/took-over-from");
 
     /**
-     * Written to the source, with its own id, before the fence. Unlike the fence it survives
+     * The key written to the source before it is fenced, with the source's id as value. Unlike the fence it survives
      * {@code etcdctl alarm disarm}. A proxy that finds it must ask the target which cluster is in use.
      */
     public static final ByteString SWITCHING_KEY = ByteString.copyFromUtf8("/garboard/switching-from");
@@ -53,7 +53,7 @@ public final class Takeover {
 
     private Takeover() {}
 
-    /** The member id for a fence's alarms. Each attempt has its own, so that its rollback lifts no other fence. */
+    /** Returns the member id for a fence's alarms. Each attempt has its own, so a rollback lifts no other fence. */
     public static long fenceId(int attempt) {
         return FENCE << 32 | Integer.toUnsignedLong(attempt);
     }
@@ -63,7 +63,7 @@ public final class Takeover {
         return alarm.getMemberID() >>> 32 == FENCE;
     }
 
-    /** Only CORRUPT counts: NOSPACE alone still allows deletes. */
+    /** Whether a migration has fenced the cluster. Only CORRUPT counts, since NOSPACE alone allows deletes. */
     public static boolean isFenced(Collection<AlarmMember> alarms) {
         return alarms.stream().anyMatch(alarm -> isFence(alarm) && alarm.getAlarm() == AlarmType.CORRUPT);
     }

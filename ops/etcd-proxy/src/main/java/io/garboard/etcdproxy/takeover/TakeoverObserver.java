@@ -34,7 +34,6 @@ public final class TakeoverObserver {
         TxnResponse read(TxnRequest request) throws InterruptedException;
     }
 
-    /** The result of one check. */
     public enum Verdict {
         /** The upstream is in use, until at least {@link Takeover#READ_LEASE_MILLIS} after the check began. */
         UPSTREAM,
@@ -42,7 +41,7 @@ public final class TakeoverObserver {
         PENDING,
         /** The successor is in use. This is final. */
         SUCCESSOR,
-        /** Neither cluster may be used. */
+        /** It is unknown which cluster is in use, so the proxy may use neither. */
         UNKNOWN
     }
 
@@ -50,7 +49,7 @@ public final class TakeoverObserver {
     private final Probe successor;
     private final LongSupplier nanoClock;
 
-    /** Null until the upstream has responded. */
+    /** The upstream's id and migration keys as last read; null until the upstream has responded. */
     private @Nullable Marks known;
 
     private boolean wasInUse;
@@ -67,7 +66,7 @@ public final class TakeoverObserver {
         long began = nanoClock.getAsLong();
         List<AlarmMember> alarms = upstream.alarms();
         boolean isUnfenced = alarms != null && !Takeover.isFenced(alarms);
-        // A whole takeover does not fit between two checks that are this close.
+        // A takeover lasts longer than a read lease, so none can fit between two checks within one lease.
         boolean missedNothing = wasInUse
                 && nanoClock.getAsLong() - inUseNanos < TimeUnit.MILLISECONDS.toNanos(Takeover.READ_LEASE_MILLIS);
         Verdict verdict = isUnfenced && missedNothing
@@ -110,10 +109,10 @@ public final class TakeoverObserver {
         }
         Marks own = known;
         if (own == null) {
-            // It took over from some cluster, but may have been replaced in turn.
+            // The successor has taken over from some cluster, but may since have been replaced itself.
             return !next.isSwitching();
         }
-        // If a cluster id was reused, each names the other: the later takeover counts.
+        // If a cluster id was reused, each cluster names the other as its source. The later takeover wins.
         return next.takeover.getValue().equals(own.id)
                 && next.takeover.getModRevision() > own.takeover.getModRevision();
     }

@@ -45,19 +45,20 @@ public final class UpstreamSuccession implements ClusterRoute {
     private static final long TIMEOUT_MILLIS = 1_000;
     private static final long CHECK_MILLIS = Takeover.READ_LEASE_MILLIS / 3;
 
-    /** Between checks while requests are held. */
+    /** The minimum pause between takeover checks, which run back to back while requests are held. */
     private static final long MIN_PAUSE_MILLIS = 10;
 
-    /** For requests that are in flight at the upstream during the takeover. */
+    /** How long requests that are in flight at the upstream may still take after the takeover. */
     private static final long DRAIN_MILLIS = 10_000;
 
-    /** The cluster in use. The successor's lease never expires. */
+    /** Permits reads from the cluster in use until {@code expiryNanos}. The successor's lease never expires. */
     private record ReadLease(UpstreamEndpoints cluster, long expiryNanos) {}
 
     /**
-     * A read's response, an unsent write or a rejected write, held since {@code nanos}.
+     * A read's response, an unsent write or a rejected write, held since {@code nanos} until the cluster in use is
+     * known.
      *
-     * @param rejectedByAlarm whether it is the last of these
+     * @param rejectedByAlarm whether this is a write that the cluster rejected because of an alarm
      */
     private record UnconfirmedRequest(
             RequestContext context,
@@ -74,8 +75,8 @@ public final class UpstreamSuccession implements ClusterRoute {
     private volatile Poller poller = Poller.NONE;
     private boolean reportedFence;
 
-    // Confined to start(), and then to the poller.
-    /** When the last check began that found no fence. */
+    // The fields below are confined to start(), and afterwards to the poller.
+    /** The start time of the last check that found the upstream in use and unfenced. */
     private long unfencedNanos;
 
     private long takeoverNanos;
@@ -95,7 +96,7 @@ public final class UpstreamSuccession implements ClusterRoute {
         this.lease = new ReadLease(this.upstream, System.nanoTime());
     }
 
-    /** Blocks until it is known which cluster is in use. The log says why it waits. */
+    /** Blocks until the cluster in use is known, and logs the reason for any wait. Then starts polling. */
     public void start(MemberThreads threads) throws InterruptedException {
         UpstreamEndpoints next = successor;
         if (next == null) {
@@ -144,7 +145,7 @@ public final class UpstreamSuccession implements ClusterRoute {
         unconfirmed.add(request);
         poller.wake();
         if (inUse() != upstream) {
-            // There are no more checks after the takeover.
+            // The poller stops checking after the takeover, so the request must be resolved here.
             resolve();
         }
     }
@@ -154,13 +155,13 @@ public final class UpstreamSuccession implements ClusterRoute {
             var unused = check(observer, next);
         } finally {
             resolve();
-            // Not part of the poller's pause, which each held request ends.
+            // Rate-limits the checks. The poller's own pause cannot, because each held request cuts it short.
             TimeUnit.MILLISECONDS.sleep(MIN_PAUSE_MILLIS);
         }
         return unconfirmed.isEmpty() ? CHECK_MILLIS - MIN_PAUSE_MILLIS : 0;
     }
 
-    /** Nothing monitors the upstream any more, so a call to a dead host would never end. */
+    /** Aborts the old upstream's calls after the drain period. Unmonitored, a call to a dead host would hang. */
     private long drainUpstream() {
         long remainingMillis = DRAIN_MILLIS - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - takeoverNanos);
         if (remainingMillis > 0) {
@@ -170,7 +171,7 @@ public final class UpstreamSuccession implements ClusterRoute {
         return Long.MAX_VALUE;
     }
 
-    /** Renews the lease or moves it to the successor. Returns whether either cluster is in use. */
+    /** Renews the read lease or moves it to the successor. Returns whether either cluster is known to be in use. */
     private boolean check(TakeoverObserver observer, UpstreamEndpoints next) throws InterruptedException {
         long began = System.nanoTime();
         switch (observer.check()) {
@@ -229,7 +230,7 @@ public final class UpstreamSuccession implements ClusterRoute {
         unconfirmed.addAll(undecided);
     }
 
-    /** A proxy without a successor cannot follow a takeover. */
+    /** Logs an error if the cluster in use is fenced and this proxy has no successor to switch to. */
     @Override
     public void observeAlarms(List<AlarmMember> alarms) {
         boolean isFenced = !mayChange() && Takeover.isFenced(alarms);
@@ -287,7 +288,7 @@ public final class UpstreamSuccession implements ClusterRoute {
             }
             lastError = error;
             if (cluster != upstream || !started) {
-                // The client fails over only within the cluster in use, and only once it has started.
+                // Tries the next endpoint. Automatic failover covers only the cluster in use, and only after startup.
                 cluster.change(endpoint, (endpoint + 1) % cluster.size(), error);
             }
             return null;

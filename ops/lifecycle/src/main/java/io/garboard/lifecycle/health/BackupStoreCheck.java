@@ -10,9 +10,9 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * What a member's backups have found in their store.
+ * Reports the problems that a member's backup task has found in the backup store.
  *
- * @param writersFull the newest full backup of whichever member writes them
+ * @param writersFull supplies the name of the newest full backup, as reported by the member that writes backups
  */
 public record BackupStoreCheck(BackupTask task, boolean selfManaged, Supplier<String> writersFull) implements Check {
 

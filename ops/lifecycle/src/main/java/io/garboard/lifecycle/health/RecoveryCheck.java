@@ -53,7 +53,7 @@ public record RecoveryCheck(
     }
 
     private Problem noQuorum() {
-        // A peer that fails the TLS handshake is running, so a forced cluster could be a second one.
+        // A peer that fails the TLS handshake is running, so --force-new-cluster could create a second cluster.
         if (member.metrics().linkErrors().values().stream().anyMatch(link -> link.kind() == LinkError.Kind.TLS)) {
             return MemberCheck.NO_LEADER.withNextStep("Another member is running, but the TLS handshake with it fails. "
                     + LinkAdvice.forRunningMember(LinkError.Kind.TLS));
@@ -84,7 +84,7 @@ public record RecoveryCheck(
                 || isAlias.test(self.peerUrls())) {
             return;
         }
-        // Peers refuse a clone, but that of a sole voter leads itself.
+        // A member on a cloned disk has no leader, since its peers refuse it, unless it is the only voter.
         boolean mayBeClone = !self.peerUrls().isEmpty()
                 && (!member.hasLeader() || member.membership().members().size() == 1);
         String urls = String.join(",", advertised);

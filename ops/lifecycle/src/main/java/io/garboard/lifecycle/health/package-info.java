@@ -1,4 +1,4 @@
-/** The checks behind {@code garboard status} that find a recovery or a membership change unfinished. */
+/** The checks of {@code garboard status} that detect backup problems and unfinished recoveries. */
 @NullMarked
 package io.garboard.lifecycle.health;
 

@@ -10,12 +10,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.LongConsumer;
 
-/** Makes a member out of a chain of files in a backup store. */
+/** Restores a member's data directory from a chain of files in a backup store. */
 public final class BackupRestoration {
     private BackupRestoration() {}
 
     /**
-     * Restores, from other files if some are unreadable.
+     * Restores the planned chain, and falls back to other backup files if some are unreadable.
      *
      * @param bumpRevisions see {@link io.garboard.core.backup.Restore#into}
      */
@@ -33,9 +33,9 @@ public final class BackupRestoration {
     }
 
     /**
-     * Reads these files to their ends.
+     * Verifies the plan's backup files by reading them completely.
      *
-     * @throws IOException if one is unreadable, even if a restore can do without it
+     * @throws IOException if a file is unreadable, even if a restore can do without it
      */
     public static ChainReader.Result verify(BackupStore store, RestorePlan plan) throws IOException {
         Path work = Files.createTempDirectory("garboard-backup-");

@@ -10,13 +10,16 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 
-/** Finds how far the backups continue the data of a member without a quorum, which asks every few seconds. One thread at a time. */
+/**
+ * Finds the newest backed-up revision in the lineage of a member that has no quorum. Caches the result, because the
+ * member asks every few seconds. Not thread-safe.
+ */
 final class LaterBackups {
 
-    /** A listing can take dozens of requests. */
+    /** How long a listing of the backup store is cached, since one can take dozens of requests. */
     private static final long RELIST_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    /** For so long a slow store holds back the advice. */
+    /** How long the advice to the operator waits for a slow backup store before an error is reported. */
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private final Callable<Optional<BackupHistory>> listing;
@@ -39,7 +42,7 @@ final class LaterBackups {
     StoredBackups get(long ownRevision) {
         long now = environment.nanoClock().getAsLong();
         if (ownRevision != revision || now - askedNanos >= RELIST_NANOS) {
-            // A listing from an earlier outage says nothing about this one.
+            // Discards the listing of an earlier loss of quorum, which is stale.
             request = new StoreRequest<>(environment.background());
             known = StoredBackups.getDefaultInstance();
             revision = ownRevision;

@@ -20,29 +20,24 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /**
- * Makes the data directory of a member out of a saved state. The file is checked before anything is written, and the
- * member appears in its place when it is whole.
+ * Creates a member's data directory from a saved state. The source file is checked before anything is written, and the
+ * new data is moved into place only when it is complete.
  *
- * @param dir where the member is made
- * @param cluster its identity and its founders, as its first start would have them
+ * @param dir the data directory to create
+ * @param cluster the member's identity and its cluster's initial members, as a first start would determine them
  */
 public record Restoration(DataDir dir, Engines engines, Bootstrap.Result cluster, StartEnvironment environment) {
 
-    /**
-     * How it is done.
-     *
-     * @param skipHash see {@link SavedState#open}
-     * @param bumpRevisions see {@link SavedState#fill}
-     */
+    /** Restore options. See {@link SavedState#open} for the hash check, and {@link SavedState#fill} for the bump. */
     public record Options(boolean skipHash, long bumpRevisions) {}
 
     /**
-     * Restores.
+     * Restores a snapshot file or the data directory of a stopped member.
      *
-     * @param stopped reads {@code file} if that is a data directory of Garboard's
-     * @param leftBytes hears how much is still to come
-     * @return the revision that the new cluster begins with
-     * @throws IOException if there is something in the member's place, the file is damaged, or the disk fails
+     * @param stopped reads {@code file} if that is a Garboard data directory
+     * @param leftBytes a progress callback, which receives the number of bytes that remain
+     * @return the revision at which the new cluster starts
+     * @throws IOException if the target already has a member's data, the file is corrupt, or the disk fails
      */
     public long run(
             Path file, StoppedDirectory stopped, Options options, LongConsumer leftBytes, Consumer<String> warnings)
@@ -59,9 +54,9 @@ public record Restoration(DataDir dir, Engines engines, Bootstrap.Result cluster
                 }
             });
         }
-        // Unpacking must not fill the volume of a running member.
+        // Checked early, so that unpacking the snapshot cannot fill the volume of a running member.
         StagedMember.requireEmpty(dir);
-        // A container's /tmp may be small, or count as memory.
+        // Unpacks on the data volume, because a container's /tmp may be small or count as memory.
         Path volume = dir.root().toAbsolutePath();
         while (!Files.isDirectory(volume)) {
             volume = Objects.requireNonNull(volume.getParent());
@@ -72,7 +67,7 @@ public record Restoration(DataDir dir, Engines engines, Bootstrap.Result cluster
             }
             splitWarning(state.voters()).ifPresent(warnings);
             if (options.skipHash()) {
-                // With an equal hash it is what was saved.
+                // Without the hash check, only a scan of the rows can show that the snapshot is corrupt.
                 var unused = state.check();
             }
             return make(
@@ -80,7 +75,10 @@ public record Restoration(DataDir dir, Engines engines, Bootstrap.Result cluster
         }
     }
 
-    /** etcd's manuals restore without naming the members, and so make a cluster of each. */
+    /**
+     * Returns a warning if a cluster of several voters is restored with one member. etcd's manuals restore without
+     * listing the members, which creates a separate cluster on each machine.
+     */
     public Optional<String> splitWarning(int savedVoters) {
         return savedVoters > 1 && cluster.settings().founders().size() == 1
                 ? Optional.of(
@@ -91,7 +89,7 @@ public record Restoration(DataDir dir, Engines engines, Bootstrap.Result cluster
                 : Optional.empty();
     }
 
-    /** Makes a member whose rows come from anywhere; returns the revision that it begins with. */
+    /** Creates a member with the rows that {@code filling} writes, and returns its starting revision. */
     public long make(long bumpRevisions, StagedMember.Filling filling) throws IOException {
         try (StagedMember made = StagedMember.create(dir)) {
             long revision = made.fill(engines, 0, environment.random(), filling);

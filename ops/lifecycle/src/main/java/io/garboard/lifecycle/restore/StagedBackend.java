@@ -21,7 +21,7 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A backend that is restored beside a member's data, and may then take its place. It outlives a restart. */
+/** A backend that is restored next to a member's current data, and may later replace it. It survives restarts. */
 final class StagedBackend {
 
     private static final Logger LOG = LoggerFactory.getLogger(StagedBackend.class);
@@ -34,7 +34,7 @@ final class StagedBackend {
     private final Engines engines;
     private final RestorePlan plan;
     private final long bump;
-    /** Differs once the setting means another state, as the newest backup soon does. */
+    /** Identifies the staged state. Changes when the restore setting resolves to another, such as a new backup. */
     private final String id;
 
     private long progressNanos;
@@ -64,7 +64,7 @@ final class StagedBackend {
         return plan;
     }
 
-    /** Where the restored cluster starts. */
+    /** Returns the revision at which the restored cluster starts. */
     long revision() {
         return plan.revision() + bump;
     }
@@ -73,7 +73,7 @@ final class StagedBackend {
         return dir.markers().isStaged(id);
     }
 
-    /** Reads the backup, and tries its keys. Leaves nothing behind if it fails. */
+    /** Builds the backend from the backup, and checks that its keyring can be unwrapped. Cleans up on failure. */
     StagedRestore build(Workspace work) throws IOException {
         try {
             ChainReader.Result result = ChainReader.withFallback(store, plan, attempt -> load(attempt, work));
@@ -86,7 +86,7 @@ final class StagedBackend {
                     .build();
         } catch (IOException | RuntimeException e) {
             new Swap(dir).discardStaged();
-            // A plug-in can throw anything, and the member must go on serving.
+            // Wraps a plug-in's unchecked exceptions, because the member must keep serving.
             throw e instanceof IOException failure ? failure : new IOException(e);
         }
     }
@@ -109,15 +109,15 @@ final class StagedBackend {
         }
     }
 
-    /** Puts it in the member's place. {@code reset} runs once every row has been read again. */
+    /** Replaces the member's backend with the staged one. {@code reset} runs after every row has been reread. */
     void commit(Backups.Reset reset) throws IOException {
-        // After any failure from here on, it is built again.
+        // Clearing the marker first ensures that the staged backend is rebuilt after any failure below.
         dir.markers().clearStaged();
         if (!dir.isUsed(Name.RESTORED)) {
             throw new IOException(dir.path(Name.RESTORED) + " was deleted");
         }
         try (StateMachineStorage engine = engines.open(dir.path(Name.RESTORED))) {
-            // The old cluster has gone on writing backups since this was staged.
+            // The old cluster has continued to write backups since this backend was staged.
             LineageStore.addReplaced(engine, plan.replacedTimelines());
             LogBootstrap.begin(engine);
             reset.run();

@@ -7,14 +7,14 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.Consumer;
 
-/** Reads the data directory of a stopped or killed member, WAL included, and leaves it as it is. */
+/** Reads the data directory of a stopped or killed member, including the WAL, without modifying it. */
 public interface StoppedDirectory {
 
     /**
-     * The state of a member, which the caller closes.
+     * The state of a member, which the caller must close.
      *
-     * @param voters of the member's cluster; the state may list fewer
-     * @param lastEntry of the WAL, or of the backend if that is later or the WAL is unreadable
+     * @param voters the number of voters in the member's cluster; the state may list fewer
+     * @param lastEntry the last entry of the WAL, or of the backend if that is later or the WAL is unreadable
      */
     record Content(SavedState state, int voters, LogPosition lastEntry) {}
 

@@ -43,21 +43,20 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The store of a self-managed member's {@code --backup-config}. One thread at a time. */
+/** Implements {@link Backups} on the store that {@code --backup-config} names. Not thread-safe. */
 public final class StoreBackups implements Backups {
 
     private static final Logger LOG = LoggerFactory.getLogger(StoreBackups.class);
 
-    /** A listing can take dozens of requests. */
+    /** How long a listing of the backup store is cached, since one can take dozens of requests. */
     private static final long LISTING_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    /** A history counts as dead once it has gained no file for so many change intervals. */
+    /** A lineage counts as no longer in use once this many backup intervals have passed without a new file. */
     private static final int IDLE_INTERVALS = 3;
 
     private static final Duration IDLE_MAX = Duration.ofMinutes(2);
     private static final long FURTHEST_WAIT_MILLIS = 2_000;
 
-    /** What a restore needs from its process. */
     public interface Host {
 
         Engines engines(String backend);
@@ -65,7 +64,7 @@ public final class StoreBackups implements Backups {
         /** Fails unless the member's key service unwraps the keyring of a restored state. */
         void checkKeys(EncryptionState state) throws IOException;
 
-        /** Runs a restore beside the running member, within the memory and disk space that it leaves. */
+        /** Stages a restore while the member runs, using only the memory and disk space that the member can spare. */
         StagedRestore beside(Path scratch, Staging staging) throws IOException;
     }
 
@@ -92,7 +91,7 @@ public final class StoreBackups implements Backups {
 
     /**
      * @param store null without {@code --backup-config}
-     * @param changesEvery how often a cluster that is being written to adds a file
+     * @param changesEvery the interval at which a cluster that receives writes adds a change file
      */
     public StoreBackups(
             DataDir dir, @Nullable BackupStore store, Duration changesEvery, Host host, StartEnvironment environment) {
@@ -105,7 +104,7 @@ public final class StoreBackups implements Backups {
                 List.of(changesEvery.multipliedBy(IDLE_INTERVALS).plusSeconds(2), IDLE_MAX));
     }
 
-    /** Before {@link #superseded}. */
+    /** Registers the member once it runs. Call before {@link #superseded}. */
     public void running(SavedMember member, long revision) {
         if (store != null) {
             check = new SupersededCheck(store, member, revision, environment.background());
@@ -119,7 +118,7 @@ public final class StoreBackups implements Backups {
         if (store == null) {
             return Listing.EMPTY;
         }
-        // An empty listing founds a cluster, so it is never reused.
+        // An empty listing allows a new cluster to be bootstrapped, so it is never served from the cache.
         if (listing == null
                 || listing.histories() == Histories.NONE
                 || !Objects.equals(setting, listedFor)
@@ -171,7 +170,7 @@ public final class StoreBackups implements Backups {
         return later == null ? StoredBackups.newBuilder().setListed(true).build() : later.get(ownRevision);
     }
 
-    /** A file's time may come from a wrong clock, so it only shortens the wait. */
+    /** Whether a cluster still writes the lineage. A file's timestamp may be wrong, so it only shortens the wait. */
     private boolean isInUse(BackupFile last) {
         if (!last.equals(newest)) {
             boolean isOld = newest == null

@@ -12,7 +12,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** A request to the backup store that outlives its deadline, so that a store which is always slow still responds. One thread at a time. */
+/**
+ * A background request to the backup store. It keeps running after the caller's timeout, so that a later call gets the
+ * response even from a store that is always slow. Not thread-safe.
+ */
 final class StoreRequest<T> {
 
     private final Executor background;
@@ -22,7 +25,7 @@ final class StoreRequest<T> {
         this.background = background;
     }
 
-    /** Sends the request, unless an earlier one's response is still to be taken. */
+    /** Waits for the response. Sends a new request only if no earlier response remains to be collected. */
     T get(Callable<T> call, long waitMillis) throws IOException {
         FutureTask<T> pending = request;
         if (pending == null) {

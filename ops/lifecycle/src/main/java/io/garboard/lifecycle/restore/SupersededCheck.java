@@ -13,10 +13,10 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/** Asks the backup store whether a restore has replaced a running member's data. One thread at a time. */
+/** Asks the backup store whether a restore has replaced a running member's data. Not thread-safe. */
 final class SupersededCheck {
 
-    /** For how long a member with data waits for the store's first response before it serves. */
+    /** How long a member with data waits for the backup store's first response before it serves clients. */
     private static final long FIRST_WAIT_MILLIS = 5_000;
 
     private static final long LATER_WAIT_MILLIS = 100;
@@ -37,7 +37,7 @@ final class SupersededCheck {
         this.revision = revision;
     }
 
-    /** See {@link Backups#superseded}. It takes one request, unless a restore is ahead of the member. */
+    /** Implements {@link Backups#superseded}. Costs one request, unless a restore has a higher revision. */
     @Nullable
     Waiting run() throws IOException {
         try {
@@ -63,7 +63,7 @@ final class SupersededCheck {
         }
     }
 
-    /** The data is in doubt now, so this takes as long as the listing does. */
+    /** Checks whether one of these restores has replaced the data. Has no timeout, since the data is in doubt. */
     private @Nullable Waiting verdict(List<RestoreRecord> ahead) throws IOException, InterruptedException {
         try {
             return RestoreRecord.superseding(store, member, ahead)

@@ -1,4 +1,4 @@
-/** Makes a member's data out of a snapshot or the backup store: for a command, and for a self-managed member's setting. */
+/** Restores a member's data from a snapshot or the backup store, for commands and for self-managed members. */
 @NullMarked
 package io.garboard.lifecycle.restore;
 

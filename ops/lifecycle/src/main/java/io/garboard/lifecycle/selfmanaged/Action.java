@@ -5,9 +5,9 @@ import io.garboard.core.peer.wire.ManagedStatus;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** What an operator can do about a member that waits. {@code %s} in a sentence is the subject of the advice. */
+/** Advice to the operator of a waiting member. {@code %s} stands for the member, id, file or setting concerned. */
 public enum Action {
-    // Members that do not answer.
+    // Advice for when other members do not respond.
     ASK_OTHERS(
             "This member does not know whether the others are down, or only cut off from it: run garboard status on them first"),
     FIX_PEER_TLS(
@@ -26,7 +26,7 @@ public enum Action {
             "Only if their disks are lost, list every remaining member as initial-cluster in each one's --cluster-file (this one is %s) and set restore: {id: NEW-ID}. Delete the file once they are ready"),
     REPAIR_OR_RESTORE("Repair it, or set restore: {id: NEW-ID} on every member to go back to the newest backup"),
 
-    // The member list.
+    // Advice about the member list.
     SAME_LIST("Give every member the same initial-cluster, which lists them all"),
     COMPLETE_LIST("Give every member the complete list and the setting, or stop those that it omits"),
     DELETE_LIST("Delete initial-cluster from every member's cluster file, or stop them"),
@@ -37,7 +37,7 @@ public enum Action {
     ADD_MEMBER("Add it, with kubeadm join or etcdctl member add %s, or stop it"),
     REPLACE_MEMBER("Remove it (etcdctl member remove %s), add it again, and start it with an empty data directory"),
 
-    // A decision that is held up.
+    // Advice for when a restore or continue-from setting is blocked.
     SAME_SETTING("If this lasts, read its log, and give every member the same setting, or remove it here"),
     SETTING_NEEDS_MEMBERS(
             "Give the setting to a member that has data. If none has, list every member as initial-cluster in each one's --cluster-file"),
@@ -50,7 +50,7 @@ public enum Action {
 
     CORRECT_SETTING("Remove the setting, or correct it and change its id to try it again"),
 
-    // Several clusters.
+    // Advice for when the members belong to different clusters.
     CHOOSE_CLUSTER(
             "Check --initial-cluster, then stop the stale members and move their data and WAL directories aside"),
     KEEP_OWN(
@@ -60,7 +60,7 @@ public enum Action {
     REJOIN_EMPTY("To rejoin that cluster instead, move this member's data and WAL directories aside"),
     START_OTHER("To rejoin that cluster instead, start it, since no leader of it answers now"),
 
-    // The backup store.
+    // Advice about the backup store.
     FIX_STORE("Fix the store, or fix --backup-config and restart"),
     OWN_STORE(
             "The restore begins when no new backup files appear. If another cluster uses it, give this one a store of its own"),
@@ -70,7 +70,7 @@ public enum Action {
     SERVE_BACKUP(
             "To serve the newest backup, set restore: {id: NEW-ID}; this data is kept. To serve this data and lose the later writes, delete %s from the backup store, and restart every client"),
 
-    // An import.
+    // Advice about the import of etcd's data.
     CHANGE_IMAGES(
             "Change their image too. To undo this, or to remove a member that is gone, put etcd's image back here"),
     UNDO_IMPORT("If that import has never served, undo it on %s: see migration.md. Otherwise replace this member"),
@@ -82,17 +82,15 @@ public enum Action {
         this.sentence = sentence;
     }
 
-    /** The setting that restores a lineage's newest state. Unquoted, YAML takes some timelines for numbers. */
+    /** Returns the setting that restores a lineage's newest state. The quotes keep YAML from reading a number. */
     public static String restoreOf(String timeline) {
         return "restore: {id: NEW-ID, timeline: '" + timeline + "'}";
     }
 
-    /** The arguments of {@code etcdctl member add}. */
     public static String addition(String name, List<String> peerUrls) {
         return name + " --learner --peer-urls=" + String.join(",", peerUrls);
     }
 
-    /** The value of {@code initial-cluster} that lists these members. */
     public static String listOf(List<ManagedStatus> members) {
         return members.stream()
                 .flatMap(member -> Survey.ownUrls(member).stream().map(url -> member.getName() + "=" + url))

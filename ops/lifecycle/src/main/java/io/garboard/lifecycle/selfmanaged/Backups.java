@@ -8,26 +8,26 @@ import java.io.IOException;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The backup store, as a self-managed member needs it. Every method blocks. */
+/** The operations that a self-managed member performs on the backup store. Every method blocks. */
 public interface Backups {
 
-    /** How many current histories the store has. */
+    /** How many current lineages the backup store has. */
     enum Histories {
         NONE,
         ONE,
-        /** One, which some cluster is still writing. */
+        /** One lineage, which some cluster is still writing. */
         IN_USE,
         SEVERAL,
         UNKNOWN
     }
 
     /**
-     * What the store holds.
+     * A summary of the backup store's contents.
      *
-     * @param detail the histories if there are several; the error if they are unknown
-     * @param restoreIds of the restore settings whose clusters have written a backup
-     * @param impossible why no files match the restore setting; empty if some do, or there is no setting
-     * @param revision the highest of the current histories; 0 if there is none
+     * @param detail a description of the lineages, or the error if they are unknown
+     * @param restoreIds the ids of the restore settings whose restored clusters have written a backup
+     * @param impossible why the restore setting cannot be carried out; empty if it can, or there is no setting
+     * @param revision the highest revision of any current lineage; 0 if there is none
      */
     record Listing(Histories histories, String detail, Set<String> restoreIds, String impossible, long revision) {
 
@@ -42,7 +42,7 @@ public interface Backups {
         }
     }
 
-    /** Sets the member's data aside. */
+    /** A callback that sets the member's current data aside, just before restored data replaces it. */
     @FunctionalInterface
     interface Reset {
         void run() throws IOException;
@@ -50,32 +50,38 @@ public interface Backups {
 
     Listing list(ClusterGoal.@Nullable Restore setting);
 
-    /** How far the backups continue the running member's data. Returns within seconds; neither listed nor an error while a response is awaited. */
+    /**
+     * Returns the newest backed-up revision in the running member's lineage, within seconds. While the store's response
+     * is pending, the result has neither {@code listed} nor {@code error} set.
+     */
     StoredBackups furthest(long ownRevision);
 
-    /** Restores beside the member's data, and tries the keys. Leaves a running member the disk space that it needs. */
+    /**
+     * Builds the restored backend next to the member's data, and checks that its keyring can be unwrapped. Leaves a
+     * running member the disk space that it needs.
+     */
     StagedRestore stage(ClusterGoal.Restore setting, String backend) throws IOException;
 
-    /** Tries this member's key service on what the founder has staged. */
+    /** Throws unless this member's key service unwraps the keyring of a restore that another member has staged. */
     void checkKeys(StagedRestore staged) throws IOException;
 
     /** Makes {@link #list} report the setting as impossible from now on. */
     void recordRejection(ClusterGoal.Restore setting) throws IOException;
 
     /**
-     * Why the running member's data must not be served: a restore has replaced it. Null if none has.
+     * Returns the reason not to serve if a restore has replaced the running member's data, and otherwise null.
      *
-     * @throws IOException within seconds if the store does not answer. A later call gets the late answer
+     * @throws IOException within seconds if the store does not respond. A later call gets the late response
      */
     @Nullable
     Waiting superseded() throws IOException;
 
     /**
-     * Puts a restored engine and its WAL into the data directory, with a revision above any that clients have seen. Uses what
-     * was staged, if that is still the state which the setting means.
+     * Puts a restored backend and its WAL into the data directory, with a revision above any that clients have seen.
+     * Reuses the staged backend if the setting still resolves to the same state.
      *
      * @param setting null for the newest state
-     * @param reset to be run once the state has been read and its keys are known to work, and before the member's data is touched
+     * @param reset runs after the backup and its keys have been checked, and before the member's data is touched
      */
     void restore(
             ClusterGoal.@Nullable Restore setting,
@@ -85,7 +91,7 @@ public interface Backups {
             Reset reset)
             throws IOException;
 
-    /** From {@link #superseded}: a restore is ahead of this data, and the store does not say whose it is. */
+    /** Thrown if a restore may have replaced the member's data, and the store cannot be listed to find out. */
     final class InDoubtException extends IOException {
         private static final long serialVersionUID = 1;
 

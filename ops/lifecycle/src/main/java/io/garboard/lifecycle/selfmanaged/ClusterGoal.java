@@ -10,11 +10,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one member's configuration asks for.
+ * The desired state of the cluster, according to one self-managed member's configuration.
  *
- * @param members sorted by name, each with sorted peer URLs
- * @param mayFound false with {@code --initial-cluster-state=existing}
- * @param authenticated whether peer TLS proves who answers at a peer URL
+ * @param members the configured members, sorted by name, each with sorted peer URLs
+ * @param mayFound whether an empty cluster may be bootstrapped; false with {@code --initial-cluster-state=existing}
+ * @param authenticated whether peer TLS authenticates the process at a peer URL
  * @param external null unless another tool adds and removes the members
  */
 public record ClusterGoal(
@@ -26,17 +26,21 @@ public record ClusterGoal(
         @Nullable External external) {
 
     /**
-     * {@code --external-membership}.
+     * The settings of {@code --external-membership}, with which another tool adds and removes the members.
      *
-     * @param listed whether a cluster file or {@link KnownMembers} names all members; otherwise {@code members} is this member alone
-     * @param peers the others in {@code --initial-cluster}, which only tells where to look for them
+     * @param listed whether a cluster file or {@link KnownMembers} names all members; otherwise {@code members} is this
+     *     member alone
+     * @param peers the other members in {@code --initial-cluster}, used only as addresses to contact
      */
     public record External(boolean listed, List<ManagedMember> peers) {
 
         private static final int RANDOM_BITS = 40;
         private static final long PREFIX = 0x676264;
 
-        /** The id of a member that a leader adds by itself. Its prefix tells every later leader which learners to promote. */
+        /**
+         * Returns an id for a member that the leader adds automatically. The id's prefix tells every later leader to
+         * promote this learner.
+         */
         public static long replacementId(long random) {
             return (PREFIX << RANDOM_BITS) | (random >>> (Long.SIZE - RANDOM_BITS));
         }
@@ -47,32 +51,35 @@ public record ClusterGoal(
     }
 
     /**
-     * The decision to restore a backup.
+     * The one-time setting that restores a backup.
      *
-     * @param to null for the newest state, or with a revision
-     * @param revision 0 for none
-     * @param timeline empty unless the store has several histories
+     * @param to the time to restore to; null for the newest state, or if a revision is given
+     * @param revision the revision to restore to; 0 if none is given
+     * @param timeline selects the lineage if the store has several; otherwise it may be empty
      */
     public record Restore(String id, @Nullable Instant to, long revision, String timeline) {
 
-        /** The revision of a setting whose time or revision is given without a value. No backup matches it. */
+        /** The {@code revision} of a setting whose time or revision key has no value. No backup matches it. */
         public static final long EMPTY_TARGET = -1;
 
         public Decision decision() {
             return Decision.restore(id);
         }
 
-        /** Whether it names no point and no timeline. */
+        /** Whether the setting asks for the newest backup, by naming no time, revision or timeline. */
         public boolean isOfNewest() {
             return to == null && revision == 0 && timeline.isEmpty();
         }
 
-        /** Recorded if it was carried out with these values. */
+        /** Returns the marker which records that the restore was carried out with exactly these values. */
         public Decision values() {
             return decision().withValues(to + " " + revision + " " + timeline);
         }
 
-        /** Recorded if it was impossible with these values. Otherwise it would act once the backups reach its time. */
+        /**
+         * Returns the marker which records that the restore was impossible with these values. Without it, the setting
+         * would take effect once the backups reach its target time.
+         */
         public Decision rejection() {
             return values().rejected();
         }
@@ -82,12 +89,12 @@ public record ClusterGoal(
         }
     }
 
-    /** The decision to continue with one member's data after the quorum is lost. */
+    /** The one-time setting that continues the cluster from one member's data after the quorum is lost. */
     public record ContinueFrom(String id, String member) {
 
         /**
-         * Whether another member's data, or none, will do if that member has none. The ID says so, because earlier
-         * releases refuse a config file with another key in this section.
+         * Whether the cluster may continue from another member, or without data, if the named member has none. This is
+         * encoded in the id, because earlier releases refuse unknown keys in this section of the config file.
          */
         public boolean isDisposable() {
             return id.startsWith("disposable-");
@@ -97,12 +104,12 @@ public record ClusterGoal(
             return Decision.continueFrom(id);
         }
 
-        /** Recorded if it was carried out with this member. */
+        /** Returns the marker which records that the cluster was continued from the named member. */
         public Decision values() {
             return decision().withValues(member);
         }
 
-        /** Recorded once the member has run with the setting, and a majority that it reached elected no leader. */
+        /** Returns the marker which records that, with this setting, a reachable majority elected no leader. */
         public Decision leaderless() {
             return decision().leaderless();
         }
@@ -132,18 +139,18 @@ public record ClusterGoal(
         return new ClusterGoal(others, mayFound, authenticated, restore, continueFrom, external);
     }
 
-    /** False if {@link #members} is this member alone for lack of a list. */
+    /** Whether {@link #members} is the full list. With external membership it may hold only this member. */
     public boolean listsAll() {
         return external == null || external.listed();
     }
 
-    /** As if the cluster file named these members. */
+    /** Returns a copy of this goal with {@code all} as its full member list, as if the cluster file named them. */
     ClusterGoal listing(List<ManagedMember> all) {
         External listed = external == null ? null : new External(true, external.peers());
         return new ClusterGoal(all, mayFound, authenticated, restore, continueFrom, listed);
     }
 
-    /** Where the configuration says that members are, by name. */
+    /** Returns the configured peer URLs by member name. */
     Map<String, List<String>> addresses() {
         Map<String, List<String>> urls = new HashMap<>();
         if (external != null) {
@@ -153,7 +160,7 @@ public record ClusterGoal(
         return urls;
     }
 
-    /** The only member that founds or restores, so that two never do. */
+    /** Returns the first listed member. Only that member bootstraps or restores, so that two never do. */
     public ManagedMember founder() {
         return members.get(0);
     }
@@ -174,7 +181,7 @@ public record ClusterGoal(
         return !pending(decisions).isEmpty();
     }
 
-    /** The decisions of the settings that are neither carried out nor rejected. */
+    /** Returns the decisions of the one-time settings that have been neither carried out nor rejected. */
     public List<Decision> pending(Collection<String> decisions) {
         List<Decision> pending = new ArrayList<>();
         if (restore != null && restore.isPending(decisions)) {

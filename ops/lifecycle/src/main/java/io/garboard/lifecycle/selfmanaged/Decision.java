@@ -4,9 +4,8 @@ import io.garboard.core.peer.wire.ManagedStatus;
 import java.util.Collection;
 
 /**
- * What a member has recorded about a one-time setting.
- *
- * @param marker its form in file names and between members, which must not change
+ * A member's record of the outcome of a one-time setting, which is {@code restore} or {@code continue-from}. The
+ * {@code marker} appears in file names and peer messages, so its format must not change.
  */
 public record Decision(String marker) {
 
@@ -32,12 +31,12 @@ public record Decision(String marker) {
         return new Decision("leaderless-" + marker);
     }
 
-    /** Whether a {@code continue-from} has forced a new cluster, and was not only dismissed. */
+    /** Whether this marker records that a {@code continue-from} forced a new cluster, rather than was dismissed. */
     boolean hasForcedCluster() {
         return marker.startsWith(CONTINUE_FROM) && marker.contains(".");
     }
 
-    /** Whether this id was carried out with other values than these. */
+    /** Whether a setting with this id was carried out with values other than {@code values}. */
     boolean hadOtherValues(Decision values, Collection<String> recorded) {
         return !values.isIn(recorded) && recorded.stream().anyMatch(each -> each.startsWith(marker + "."));
     }

@@ -16,8 +16,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The members that this one last ran with. They are recorded beside its data, because it needs them while it does not run, and
- * after it has set that data aside. Confined to one thread.
+ * The member list with which this member last ran. The list is stored outside the member's data, because it is needed
+ * before the member starts, and after the data has been set aside. Confined to one thread.
  */
 public final class KnownMembers {
 
@@ -35,7 +35,7 @@ public final class KnownMembers {
         try {
             return ManagedStatus.parseFrom(dir.read(Name.MEMBERS)).getWantedList();
         } catch (InvalidProtocolBufferException e) {
-            // The next run writes it again.
+            // A corrupt file is ignored, since the member rewrites it when it next runs.
             return List.of();
         }
     }
@@ -44,7 +44,7 @@ public final class KnownMembers {
         return members.isEmpty();
     }
 
-    /** With {@code keepsOthers}, those that have left the membership stay recorded. */
+    /** Records the applied membership. With {@code keepsOthers}, members that have left stay in the record. */
     void follow(List<ClusterMember> applied, boolean keepsOthers) throws IOException {
         Map<String, ManagedMember> byName = new TreeMap<>();
         if (keepsOthers) {
@@ -54,7 +54,10 @@ public final class KnownMembers {
         record(List.copyOf(byName.values()));
     }
 
-    /** Those that have run, as a list. A learner that another tool has added must not become a voter by a decision. */
+    /**
+     * Returns the members that have started, sorted by name. Omits other learners that an external tool has added,
+     * because a restore or continue-from must not make them voters.
+     */
     static List<ManagedMember> of(String self, List<ClusterMember> applied) {
         return applied.stream()
                 .filter(ClusterMember::isStarted)
@@ -66,7 +69,7 @@ public final class KnownMembers {
                 .toList();
     }
 
-    /** For a member without usable data: takes the list of one that has some. */
+    /** Copies the member list from a peer that has usable data and lists this member. Used if this one has none. */
     public void adopt(ManagedStatus own, Survey peers) throws IOException {
         ManagedMember self = ClusterGoal.member(name, Survey.ownUrls(own));
         List<ManagedStatus> sources = peers.where(
@@ -87,7 +90,6 @@ public final class KnownMembers {
         }
     }
 
-    /** The peer URLs of all but this member. */
     public List<List<String>> others() {
         return members.stream()
                 .filter(member -> !isSelf(member))
@@ -96,9 +98,9 @@ public final class KnownMembers {
     }
 
     /**
-     * Gives a decision that comes without a list these members as its list, for as long as it is being carried out.
+     * Fills in the recorded members if the goal has no member list, while a one-time setting is being carried out.
      *
-     * @param forming whether the member runs on new data, and waits for a majority of the list
+     * @param forming whether the member runs on new data, and is waiting for a majority of the listed members
      */
     public ClusterGoal complete(ClusterGoal goal, Collection<String> decisions, boolean forming) {
         boolean decides = goal.hasPendingSetting(decisions) || (forming && goal.restore() != null);

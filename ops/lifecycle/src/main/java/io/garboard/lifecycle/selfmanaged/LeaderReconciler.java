@@ -23,18 +23,18 @@ final class LeaderReconciler {
 
     private static final Logger LOG = LoggerFactory.getLogger(LeaderReconciler.class);
 
-    /** Longer than a restart usually takes. */
+    /** How long a voter must be disconnected to count as gone. This is longer than a restart usually takes. */
     private static final long GONE_NANOS = TimeUnit.SECONDS.toNanos(30);
-    /** A learner is starting as soon as it is added, which takes minutes on a small share of a core. */
+    /** How long a learner must be disconnected to count as gone. With little CPU, its start can take minutes. */
     private static final long LEARNER_GONE_NANOS = TimeUnit.MINUTES.toNanos(5);
 
-    /** For how long after a change every tick has a survey. */
+    /** How long after a change in the cluster the leader polls its peers on every tick. */
     private static final long BUSY_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private static final long UNSETTLED_NANOS = TimeUnit.SECONDS.toNanos(2);
     private static final long SETTLED_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    /** What the leader knows without asking. A restarted peer shows in the time since which it is connected. */
+    /** The leader's local view of the cluster. A peer's restart shows as a change of {@code connectedSince}. */
     private record View(long term, ClusterGoal goal, List<ClusterMember> members, List<Long> connectedSince) {}
 
     private final MembershipControl member;
@@ -58,17 +58,17 @@ final class LeaderReconciler {
         this.nanoClock = nanoClock;
     }
 
-    /** What keeps the next change back; empty if nothing does. Any thread. */
+    /** Returns why the next membership change is blocked, or an empty string if it is not. Thread-safe. */
     String obstacle() {
         return obstacle;
     }
 
-    /** The ids that waiting members offer, and that can never be added again. Any thread. */
+    /** Returns the ids that joining members offer, but that were removed and cannot be reused. Thread-safe. */
     List<Long> removedCandidates() {
         return removedCandidates;
     }
 
-    /** Null if no survey is due. {@code former} members are asked, but not wanted. */
+    /** Returns the peer URLs to poll, or null if no poll is due. {@code former} members are polled, not added. */
     @Nullable
     List<List<String>> targets(ClusterGoal goal, List<List<String>> former, boolean expectsLeavers) {
         NodeStatus node = member.status();
@@ -114,7 +114,7 @@ final class LeaderReconciler {
             return null;
         }
         surveyedNanos = now;
-        // Under load a learner is always a little behind the present commit index.
+        // A learner must reach the previous poll's commit index, since under load it always lags the current one.
         previousCommitIndex = commitIndex;
         commitIndex = node.commitIndex();
         members.stream()

@@ -15,18 +15,20 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides the leader's next membership change. A pure function of its components.
+ * Decides the leader's next membership change. A pure function of its components. It tries, in order, to update peer
+ * URLs, promote or remove a learner, remove a member that is gone, add a learner, remove a voter that has lost its
+ * data, and remove a voter that is leaving.
  *
- * <p>During a rolling restart nobody knows which {@code --initial-cluster} is the newer one. So a member is added if any running
- * voter names it, and removed only if it does not name itself, or is gone and nobody names it.
+ * <p>During a rolling restart it is unknown which {@code --initial-cluster} is the newer one. So a member is added if
+ * any running voter lists it, and leaves only if it does not list itself, or is gone and no running voter lists it.
  *
- * @param external whether another tool adds and removes members, so that only those that have lost their data are replaced
+ * @param external whether another tool adds and removes members; if so, members are only replaced after data loss
  * @param joinRequests the peer URLs of waiting members that have asked to be added
- * @param members as applied before the survey began
- * @param connected the ids that the leader reaches, and its own
- * @param gone the ids that it has not reached for a grace period
- * @param backingOff peer URLs that were added too recently
- * @param caughtUpIndex what a learner must have applied to be promoted
+ * @param members the membership as applied before the peers were polled
+ * @param connected the ids of the leader and of the members that it reaches
+ * @param gone the ids of the members that have been unreachable for a grace period
+ * @param backingOff peer URLs that were added too recently to be added again
+ * @param caughtUpIndex the index that a learner must have applied to be promoted
  */
 record MembershipPolicy(
         ManagedStatus own,
@@ -46,7 +48,7 @@ record MembershipPolicy(
 
     record MoveLeader(long memberId) implements Step {}
 
-    /** Nothing can be done. The text is empty if nothing is to be done. */
+    /** No change is made. {@code obstacle} says what blocks the next change, and is empty if none is needed. */
     record Idle(String obstacle) implements Step {}
 
     Step decide() {
@@ -82,7 +84,7 @@ record MembershipPolicy(
                 .toList();
     }
 
-    /** The peer URLs that some running voter names. */
+    /** Returns the peer URLs of the members that any running voter has in its configured member list. */
     private List<List<String>> named() {
         return running()
                 .filter(status -> voters().stream().anyMatch(voter -> voter.id() == status.getMemberId()))
@@ -92,7 +94,10 @@ record MembershipPolicy(
                 .toList();
     }
 
-    /** Only a quorum can correct a wrong URL again, so the member must answer there first. That goes for the leader too. */
+    /**
+     * Updates a member's changed peer URLs. Only a quorum can undo a wrong update, so in a cluster of several members
+     * even the leader must first respond at its new URLs.
+     */
     private @Nullable Step updateUrls() {
         Step blocked = null;
         for (ClusterMember member : members) {
@@ -177,7 +182,7 @@ record MembershipPolicy(
         return blocked;
     }
 
-    /** The voter does not work, so removing it lowers only the quorum. */
+    /** Removes a voter that has lost its data. It cannot vote anyway, so its removal cannot cost the quorum. */
     private @Nullable Step removeEmptied() {
         Step blocked = null;
         for (ClusterMember voter : voters()) {
@@ -248,7 +253,7 @@ record MembershipPolicy(
                 .orElse(null);
     }
 
-    /** The answer of a process that has taken the member's place and waits under another id. */
+    /** Returns the status of a process at the member's peer URLs that waits to join under another id, or null. */
     private @Nullable ManagedStatus replacement(ClusterMember member) {
         ManagedStatus status = peers.answers().get(urls(member));
         boolean replaced = status != null
@@ -258,12 +263,12 @@ record MembershipPolicy(
         return replaced ? status : null;
     }
 
-    /** The same, once the member itself is gone. */
+    /** Returns the member's {@link #replacement}, or null if it has none or is itself still connected. */
     private @Nullable ManagedStatus emptied(ClusterMember member) {
         return connected.contains(member.id()) ? null : replacement(member);
     }
 
-    /** Those that wait to join, and that no membership change has added yet. */
+    /** Returns the statuses of the wanted members that are waiting to join and have not been added yet. */
     private List<ManagedStatus> candidates() {
         List<ManagedStatus> candidates = new ArrayList<>();
         for (List<String> urls : wanted()) {
@@ -297,7 +302,7 @@ record MembershipPolicy(
         return members.stream().filter(member -> !member.learner()).toList();
     }
 
-    /** Those that are to become voters. One that no voter names was added by hand, as for backups, and is left alone. */
+    /** Returns the learners to promote. A learner that no voter lists was added by hand, and is left alone. */
     private List<ClusterMember> learners() {
         List<List<String>> wanted = wanted();
         return members.stream()

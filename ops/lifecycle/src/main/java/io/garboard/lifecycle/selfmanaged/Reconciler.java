@@ -27,8 +27,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The self-managed part of a running member: its status, whether it may serve clients, and why not. The caller alternates {@link
- * #targets} and {@link #step} every {@link #TICK_MILLIS}. Confined to one thread, except where noted.
+ * Runs the self-management of a running member: reports its status, and decides whether it may serve clients. The
+ * caller alternates {@link #targets} and {@link #step} every {@link #TICK_MILLIS}. Confined to one thread, except where
+ * noted.
  */
 public final class Reconciler {
 
@@ -36,7 +37,7 @@ public final class Reconciler {
 
     private static final Logger LOG = LoggerFactory.getLogger(Reconciler.class);
 
-    /** Longer than an election. */
+    /** How long a member goes without a leader before it suspects a lost quorum. Longer than an election takes. */
     private static final long LEADERLESS_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final String name;
@@ -97,19 +98,21 @@ public final class Reconciler {
         log.set(ledWait());
     }
 
-    /** No cluster has replaced the data of a claimed member, so that is not marked as obsolete. */
+    /**
+     * Marks a removed member's data as obsolete. The exception is a member that bootstrapped alone while another
+     * cluster has its peer URL, because no cluster has replaced that member's data.
+     */
     public static void recordRemoval(DataDir dir) throws IOException {
         if (dir.markers().wal().isClaimed()) {
-            // It has run alone, and would restore alone.
+            // The recorded list has only this member, so a restore would not wait for the other members.
             dir.markers().clearMembers();
         } else if (dir.hasWal()) {
-            // kubeadm reset empties the directory under the running member, and kubeadm join refuses one that has any
-            // file.
+            // Writes no marker if kubeadm reset has emptied the directory, since kubeadm join needs it empty.
             dir.markers().set(Flag.OBSOLETE, true);
         }
     }
 
-    /** What this member answers. Any thread. */
+    /** Returns the status that this member reports to its peers. Thread-safe. */
     public ManagedStatus status() {
         NodeStatus node = member.status();
         ManagedStatus.Builder status = ManagedStatus.newBuilder()
@@ -134,45 +137,49 @@ public final class Reconciler {
     }
 
     /**
-     * False for new data until its member is a voter among a majority of the wanted number. Before that, a write could be
-     * acknowledged by a minority of the disks. Also false for data that a restore has replaced. Any thread.
+     * Whether the member may serve clients. With new data it must first be a voter, and the voters must number a
+     * majority of the configured members; otherwise a minority of the disks could acknowledge a write. Data that a
+     * restore has replaced is not served. Thread-safe.
      */
     public boolean mayServe() {
         return !forming && histories.isCurrent();
     }
 
-    /** False until the store has answered: a backup of replaced data would make it look current. Any thread. */
+    /**
+     * Whether the data is known not to have been replaced by a restore. A backup of replaced data would make that data
+     * look current. Thread-safe.
+     */
     public boolean mayBackUp() {
         return histories.isConfirmed();
     }
 
-    /** Why a restore or continue-from setting has no effect; null if none is held up. Any thread. */
+    /** Returns why a restore or continue-from setting has no effect, or null if none is blocked. Thread-safe. */
     public @Nullable Waiting ignoredSetting() {
         return settings.problem();
     }
 
-    /** Any thread. */
+    /** Returns the problems about settings that a recovery has left in the configuration. Thread-safe. */
     public List<Problem> spentSettings() {
         return spent.problems();
     }
 
-    /** Null if the member waits for nothing. Any thread. */
+    /** Returns what the member is waiting for, or null if it is not waiting. Thread-safe. */
     public @Nullable Waiting waiting() {
         return log.current();
     }
 
-    /** While set, a leader asks the others often: one that leaves as it stops has little time. */
+    /** Makes a leader poll its peers often while set, since a member that leaves at shutdown has little time. */
     public void expectLeavers(boolean expected) {
         expectsLeavers = expected;
     }
 
-    /** The peer URLs to ask for the next step; null if no step is due. */
+    /** Returns the peer URLs to poll for the next {@link #step}, or null if no step is due. */
     public @Nullable List<List<String>> targets() throws IOException {
         ClusterGoal configured = goals.get();
         recordMembers(configured);
         goal = known.complete(configured, settings.decisions(), forming);
         member.alsoDial(configured.addresses());
-        // Reading the backups must not delay the start.
+        // The first tick skips the restore setting, because reading the backups must not delay the start.
         boolean isFirst = histories.checkStore(restart);
         checkFormed(member.status());
         spent.update(
@@ -193,19 +200,22 @@ public final class Reconciler {
 
     private void recordMembers(ClusterGoal configured) {
         boolean needed = configured.external() != null || configured.hasPendingRestore(settings.decisions());
-        // A restored cluster waits for the members of the one that it replaces.
+        // Keeps the old list while forming, since a restored cluster waits for the members of the replaced cluster.
         if (!needed || (forming && !known.isEmpty())) {
             return;
         }
         try {
             known.follow(namedMembers(), wasForced(configured));
         } catch (IOException e) {
-            // A full disk must not keep the member from serving. A restore checks the live membership too.
+            // Not fatal: a full disk must not keep the member from serving, and a restore also checks the live members.
             LOG.debug("cannot record the members", e);
         }
     }
 
-    /** Names are replicated only by a quorum, which a restored snapshot or a renamed member may never have had. */
+    /**
+     * Returns the members with this member's configured name, and with ids as names if none has started. Publishing a
+     * name takes a quorum, which a restored or renamed member may never have had.
+     */
     private List<ClusterMember> namedMembers() {
         long self = member.status().memberId();
         List<ClusterMember> members = member.members();
@@ -222,7 +232,10 @@ public final class Reconciler {
                 .toList();
     }
 
-    /** While the setting that forced this cluster stands, those that it left behind may prove it a mistake. */
+    /**
+     * Whether the {@code continue-from} that forced this cluster is still configured. If so, the members that it
+     * removed are still polled, since they may turn out to have a quorum.
+     */
     private boolean wasForced(ClusterGoal configured) {
         ClusterGoal.ContinueFrom setting = configured.continueFrom();
         return setting != null
@@ -230,7 +243,7 @@ public final class Reconciler {
                 && !configured.hasPendingSetting(settings.decisions());
     }
 
-    /** Of the list, and of the membership. */
+    /** Returns the peer URLs of the other members, both the configured ones and those in the applied membership. */
     private Stream<List<String>> otherUrls() {
         long self = member.status().memberId();
         return Stream.concat(
@@ -241,7 +254,7 @@ public final class Reconciler {
     private @Nullable List<List<String>> clusterTargets() throws IOException {
         NodeStatus node = member.status();
         long now = nanoClock.getAsLong();
-        // A learner never times its leader out.
+        // A learner has no election timeout, so its leader id may be stale.
         boolean led = node.leaderId() != 0 && !node.isLearner();
         if (led) {
             ownBackups = StoredBackups.getDefaultInstance();
@@ -286,7 +299,10 @@ public final class Reconciler {
         }
     }
 
-    /** An election that failed in a partition says nothing about the quorum, so it is tried again when that heals. */
+    /**
+     * Restarts the member for {@code continue-from} unless a leader is elected in time. The timer is reset when a
+     * partition heals, because an election that failed during the partition does not prove the quorum lost.
+     */
     private void awaitElection(ClusterGoal.ContinueFrom setting, boolean reachesMajority) throws IOException {
         if (reachesMajority && !reachedMajority) {
             leaderSeenNanos = nanoClock.getAsLong();
@@ -310,11 +326,11 @@ public final class Reconciler {
         return histories.hasContinuedWithout(peer, settings.decisions());
     }
 
-    /** Whether the members that this cluster was forced to continue without have a quorum after all. */
+    /** Whether the members that a forced new cluster left behind still have a quorum of their own. */
     private boolean isOverruled(Survey peers) throws IOException {
         ManagedStatus rival = histories.findRival(peers);
         ClusterGoal.ContinueFrom setting = goal.continueFrom();
-        // They had a leader when the setting came, so its reason never held.
+        // The other members dismissed the setting because they had a leader, so the quorum was never lost.
         if (rival != null && setting != null && setting.decision().isRecordedBy(rival)) {
             dir.markers().wal().exclude(Exclusion.DIVERGED, member.status().memberId());
             restart.accept("continue-from " + setting.id() + " was a mistake: " + rival.getName()
@@ -323,7 +339,7 @@ public final class Reconciler {
         return rival != null;
     }
 
-    /** What a member that has a leader waits for. */
+    /** Returns what this member is still waiting for although it has a leader, or null. */
     private @Nullable Waiting ledWait() {
         Waiting other = histories.waiting();
         return other == null && forming ? formingWait() : other;
@@ -334,7 +350,7 @@ public final class Reconciler {
         return setting == null || setting.decision().isIn(settings.decisions()) ? null : setting;
     }
 
-    /** Left pending, the setting would act at the next passing outage. */
+    /** Records a pending {@code continue-from} as done. Otherwise it would take effect at the next brief outage. */
     private void dismissContinueFrom() throws IOException {
         ClusterGoal.ContinueFrom setting = pendingContinueFrom();
         if (setting != null) {

@@ -8,8 +8,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /**
- * Spaces out the replacements of one member, each of which costs the leader a snapshot. The leader counts them, because the
- * member's disk is what fails. Confined to one thread.
+ * Applies exponential backoff to the replacements of one member, each of which costs the leader a snapshot. The leader
+ * keeps this state, because the member keeps losing its own. Confined to one thread.
  */
 final class ReplacementBackoff {
 

@@ -15,16 +15,16 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member's part of a restore before anybody stops. The founder stages the restored backend, and each member checks that it has
- * the keys and the disk space for it. Confined to one thread, except where noted.
+ * Prepares a restore before any member stops. The first listed member stages the restored backend, and each member
+ * checks that it has the keys and the disk space for it. Confined to one thread, except where noted.
  */
 public final class RestorePreparation {
 
-    /** The old WAL is kept, and the new one has a segment in use and one ahead. */
+    /** Disk space for the new WAL: the active segment and a preallocated one. The old WAL is not freed. */
     private static final long WAL_BYTES = 128L << 20;
 
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(30);
-    /** Attempts that keep failing take at most a fifth of the time. */
+    /** The pause after a failed attempt, as a multiple of its duration. Retries take at most 20% of the time. */
     private static final int PAUSE_FACTOR = 4;
 
     private final String name;
@@ -35,7 +35,7 @@ public final class RestorePreparation {
     private ClusterGoal.@Nullable Restore setting;
     private boolean founds;
     private @Nullable StagedRestore staged;
-    /** What the founder last announced for this setting. It announces nothing once it has restarted. */
+    /** The staged restore that the first member last announced. Cached, since a restart ends the announcement. */
     private StagedRestore offered = StagedRestore.getDefaultInstance();
 
     private @Nullable Waiting failure;
@@ -49,12 +49,12 @@ public final class RestorePreparation {
         this.nanoClock = nanoClock;
     }
 
-    /** The fields of the member's status that say what it is prepared for. Any thread. */
+    /** Returns the status fields that tell the peers which restore this member is prepared for. Thread-safe. */
     public ManagedStatus announced() {
         return announced;
     }
 
-    /** The ID is not enough: a corrected setting reaches the members at different times. */
+    /** Compares the values as well as the id, because a corrected setting reaches the members at different times. */
     public static boolean isPreparedFor(ClusterGoal.Restore restore, ManagedStatus peer) {
         return peer.getRestoreId().equals(restore.id())
                 && (peer.getRestoreValues().isEmpty()
@@ -71,7 +71,7 @@ public final class RestorePreparation {
         return !announced.getRestoreId().isEmpty();
     }
 
-    /** Takes the present setting, null for none, and drops what was prepared for another. */
+    /** Switches to the current restore setting (null for none), and discards the preparation for any other. */
     public void follow(ClusterGoal.@Nullable Restore present, ClusterGoal goal) throws IOException {
         boolean isFounder = goal.founder().getName().equals(name);
         if (Objects.equals(present, setting) && isFounder == founds) {
@@ -96,9 +96,9 @@ public final class RestorePreparation {
     }
 
     /**
-     * Returns why the member is not prepared; null once it is. Blocks while the founder stages.
+     * Prepares this member, and returns null on success, or else the obstacle. Blocks while it stages the backend.
      *
-     * @param checksSpace false if nobody serves, so that trying costs nothing
+     * @param checksSpace whether to check the disk space; false if no member can serve, so a failure costs nothing
      */
     public @Nullable Waiting prepare(ClusterGoal goal, Survey peers, String backend, boolean checksSpace)
             throws IOException {

@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notices that a running member's data is not the only history of its cluster, after a restore or a forced continuation. Confined
- * to one thread, except where noted.
+ * Detects that a restore has replaced a running member's data, or that a forced new cluster has split its cluster in
+ * two. Confined to one thread, except where noted.
  */
 final class RivalHistories {
 
@@ -32,7 +32,7 @@ final class RivalHistories {
     private final Backups backups;
     private final LongSupplier nanoClock;
 
-    /** Why this data must not be served; null if nothing says so. */
+    /** Why the member's data must not be served; null unless a restore has, or may have, replaced it. */
     private volatile @Nullable Waiting superseded;
 
     private volatile boolean asked;
@@ -40,10 +40,10 @@ final class RivalHistories {
     private volatile boolean confirmed;
     private long checkedNanos;
 
-    /** Leads the members that this cluster was forced to continue without. */
+    /** The leader of the members that were left behind when this cluster was forced; null if none is known. */
     private @Nullable ManagedStatus rival;
 
-    /** @param isNew whether the member has not served on its data yet, so that nothing can have replaced it */
+    /** @param isNew whether the member has not served its data yet, so that no restore can have replaced the data */
     RivalHistories(MembershipControl member, DataDir dir, Backups backups, LongSupplier nanoClock, boolean isNew) {
         this.dir = dir;
         this.confirmed = isNew;
@@ -53,21 +53,21 @@ final class RivalHistories {
         this.asked = isNew;
     }
 
-    /** Whether the store was asked, and did not show that a restore has replaced this data. Any thread. */
+    /** Whether the backup store was asked, and gave no sign that a restore has replaced the data. Thread-safe. */
     boolean isCurrent() {
         return asked && superseded == null;
     }
 
-    /** Whether the store has shown that no restore has replaced this data. Any thread. */
+    /** Whether it is certain that no restore has replaced the member's data. Thread-safe. */
     boolean isConfirmed() {
         return confirmed;
     }
 
     /**
-     * Asks the store until it confirms the data. An unreachable store keeps no member from serving, but does not lift a verdict
-     * either. Returns whether this was the first time.
+     * Asks the backup store whether a restore has replaced the data, until it confirms that none has. An unreachable
+     * store neither prevents serving nor lifts an earlier verdict. Returns whether this was the first check.
      *
-     * @param restart stops a member that has served in the meantime
+     * @param restart called if the data turns out to be replaced after the member has begun to serve
      */
     boolean checkStore(Consumer<String> restart) throws IOException {
         boolean isFirst = !asked;
@@ -111,7 +111,7 @@ final class RivalHistories {
         return new Waiting(Reason.SUPERSEDED, cause).then(Action.FIX_STORE);
     }
 
-    /** The leader of the members that this cluster was forced to continue without; null unless they have a quorum after all. */
+    /** Returns the leader of the members left behind when this cluster was forced, or null if none is found. */
     @Nullable
     ManagedStatus findRival(Survey peers) {
         rival = peers.where(peer -> leadsUnderOwnId(peer) && member.isForcedOut(peer.getMemberId())).stream()
@@ -129,7 +129,7 @@ final class RivalHistories {
                         .anyMatch(each -> new Decision(each).hasForcedCluster() && !ownDecisions.contains(each));
     }
 
-    /** Whether the peer's cluster has taken the place of so many of this member's voters that the rest are no quorum. */
+    /** Whether the peer's cluster has the peer URLs of so many of this member's voters that no quorum remains. */
     boolean hasReplacedQuorum(ManagedStatus peer) {
         List<ClusterMember> voters =
                 member.members().stream().filter(each -> !each.learner()).toList();
@@ -144,7 +144,7 @@ final class RivalHistories {
         return peer.getLeader() && peer.getClusterId() == member.clusterId();
     }
 
-    /** Null if no other history is known. */
+    /** Returns the reason to wait if the data was replaced or a rival cluster is known, and otherwise null. */
     @Nullable
     Waiting waiting() {
         Waiting verdict = superseded;

@@ -17,14 +17,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks the one-time settings while a member runs. A member stops for a restore only once every member is prepared for it, so
- * a restore that cannot finish stops nobody. Confined to one thread, except where noted.
+ * Checks the restore and continue-from settings while a member runs. A member stops for a restore only once all are
+ * prepared for it, so an impossible restore causes no outage. Confined to one thread, except where noted.
  */
 public final class SettingsWatch {
 
     private static final Logger LOG = LoggerFactory.getLogger(SettingsWatch.class);
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
-    /** A listing can take dozens of requests, and a spent setting can stay for months. */
+    /** How often a used restore setting is rechecked. It can stay for months, and listing the store is costly. */
     private static final long SPENT_RETRY_NANOS = TimeUnit.HOURS.toNanos(24);
 
     private final DataDir dir;
@@ -34,7 +34,7 @@ public final class SettingsWatch {
     private final LongSupplier nanoClock;
 
     private ClusterGoal.@Nullable Restore checked;
-    /** Whether the store has files for that setting. */
+    /** Whether the backup store has the files that the {@link #checked} setting needs. */
     private boolean possible;
 
     private boolean rejectionRecorded;
@@ -55,13 +55,13 @@ public final class SettingsWatch {
         this.decisions = dir.markers().decisions();
     }
 
-    /** Makes sure that the setting never acts with these values. */
+    /** Records the restore setting as rejected, so that it never takes effect with these values. */
     public static void reject(DataDir dir, ClusterGoal.Restore setting, String reason) throws IOException {
         LOG.error("restore {} is rejected, and the member keeps its data: {}", setting.id(), reason);
         dir.markers().addDecision(setting.rejection().marker());
     }
 
-    /** Any thread. */
+    /** Returns the markers of this member's recorded {@link Decision}s. Thread-safe. */
     List<String> decisions() {
         return decisions;
     }
@@ -71,18 +71,18 @@ public final class SettingsWatch {
         decisions = dir.markers().decisions();
     }
 
-    /** See {@link RestorePreparation#announced}. Any thread. */
+    /** Returns the status fields that tell the peers which restore this member is prepared for. Thread-safe. */
     ManagedStatus prepared() {
         return preparation.announced();
     }
 
-    /** Why a setting has no effect; null if none is held up. Any thread. */
+    /** Returns why a setting has no effect, or null if none is blocked. Thread-safe. */
     @Nullable
     Waiting problem() {
         return problem;
     }
 
-    /** Returns whether a restore is pending, so that the others have to be asked. Blocks while it reads the backups. */
+    /** Returns whether a restore is pending, so that the peers must be polled. Blocks while it reads backups. */
     boolean check(ClusterGoal goal) throws IOException {
         ClusterGoal.Restore restore = goal.restore();
         if (switching) {
@@ -121,7 +121,7 @@ public final class SettingsWatch {
         return true;
     }
 
-    /** The members' own markers are lost with their volumes. */
+    /** Records the rejection in the backup store too, because the members' markers are lost with their volumes. */
     private void recordRejection(ClusterGoal.Restore restore) {
         try {
             backups.recordRejection(restore);
@@ -169,11 +169,7 @@ public final class SettingsWatch {
         }
     }
 
-    /**
-     * Returns whether the member is to stop for the pending restore.
-     *
-     * @param connected by member id
-     */
+    /** Returns whether the member must stop for the pending restore. {@code connected} tests a member id. */
     boolean mustStop(ManagedStatus own, ClusterGoal goal, Survey peers, LongPredicate connected) throws IOException {
         ClusterGoal.Restore restore = goal.restore();
         if (restore == null || !restore.equals(checked) || !restore.isPending(decisions) || !goal.listsAll()) {
@@ -199,7 +195,7 @@ public final class SettingsWatch {
             report(obstacle);
             return false;
         }
-        // Until the founder has stopped, it can still lose what it has staged.
+        // The first listed member stops before the others, since until then it can lose its staged backend.
         ManagedStatus founder = peers.of(goal.founder());
         return (founder == null || founder.getState() != ManagedStatus.State.RUNNING) && beginSwitch();
     }
@@ -254,7 +250,10 @@ public final class SettingsWatch {
                 .orElse(null);
     }
 
-    /** Of a member that the list omits. One that leaves stops for the same founder; with external membership, none leaves. */
+    /**
+     * Whether a member that the list omits would keep serving after the restore. A leaving member stops if it is
+     * prepared and its list has the same first member. With external membership, no member leaves by itself.
+     */
     private static boolean wouldGoOn(
             ClusterGoal.Restore restore, ClusterGoal goal, @Nullable ManagedStatus peer, boolean runs) {
         if (peer == null) {
@@ -271,7 +270,10 @@ public final class SettingsWatch {
         return true;
     }
 
-    /** Whether so many have stopped for it that no quorum is left. This member's own checks protect nothing then. */
+    /**
+     * Whether the first listed member and so many others have stopped for the restore that no quorum is left. This
+     * member's own checks can then no longer prevent an outage.
+     */
     private static boolean isAwaited(ClusterGoal.Restore restore, ClusterGoal goal, Survey peers) {
         List<ManagedMember> stopped = goal.members().stream()
                 .filter(member -> {

@@ -8,13 +8,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** Finds what a recovery has left in the configuration, and what would harm the next one. One thread updates, and any reads. */
+/**
+ * Reports settings that a recovery has left in the configuration, and that would harm the next recovery. One thread
+ * updates the result, and any thread may read it.
+ */
 final class SpentSettings {
 
-    /** The setting must stay while it still brings in the other members. */
+    /** How long the membership must be stable before a setting is reported, since joining members still need it. */
     private static final long STABLE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    /** A listed member that has not joined by then may be gone for good. */
+    /** How long reports are delayed while the membership is incomplete. A member absent so long may be gone. */
     private static final long INCOMPLETE_NANOS = TimeUnit.MINUTES.toNanos(2);
 
     private List<ClusterMember> members = List.of();
@@ -61,7 +64,7 @@ final class SpentSettings {
                         .about("omitted")
                         .withNextStep("Unless they are about to leave, add them to every member's initial-cluster."));
             }
-            // A member has no name until it has copied the data.
+            // A joining member has no name until it has copied the data, so it would wrongly appear absent.
             if (!absent.isEmpty()
                     && configured.external() == null
                     && members.stream().allMatch(ClusterMember::isStarted)) {

@@ -12,18 +12,10 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/**
- * Why a member is not ready, or a setting has no effect.
- *
- * @param advice what to try, in this order
- */
+/** The reason why a member is not ready or a setting has no effect, with the steps to try in order. */
 public record Waiting(Reason reason, String cause, List<Advice> advice) {
 
-    /**
-     * One step for the operator.
-     *
-     * @param subject the member, id or file that the action names; empty if it names none
-     */
+    /** One step for the operator. {@code subject} fills the placeholder in the action's text, if it has one. */
     public record Advice(Action action, String subject) {
 
         public String text() {
@@ -31,7 +23,7 @@ public record Waiting(Reason reason, String cause, List<Advice> advice) {
         }
     }
 
-    /** Their labels are part of a metric. */
+    /** The categories of waiting. Their names are metric label values, so they must not change. */
     public enum Reason {
         FORMING,
         JOINING,
@@ -69,7 +61,7 @@ public record Waiting(Reason reason, String cause, List<Advice> advice) {
                         .toList());
     }
 
-    /** For the log and {@code /readyz}. */
+    /** Returns the cause and the advice as one text, for the log and {@code /readyz}. */
     public String text() {
         return advice.isEmpty() ? cause : cause + ". " + nextStep();
     }
@@ -78,13 +70,13 @@ public record Waiting(Reason reason, String cause, List<Advice> advice) {
         return advice.stream().map(Advice::text).collect(Collectors.joining(". "));
     }
 
-    /** For {@code garboard status}. */
+    /** Returns the problem that {@code garboard status} shows for a member that is not ready. */
     public Problem problem() {
         ProblemCode code = reason == Reason.NO_QUORUM ? ProblemCode.NO_QUORUM : ProblemCode.MEMBER_WAITING;
         return advised(code.of("Not ready (" + reason.label() + "): " + cause));
     }
 
-    /** The same for a member that serves meanwhile. */
+    /** Returns the problem that {@code garboard status} shows for a serving member whose setting has no effect. */
     public Problem ignoredSetting() {
         return advised(ProblemCode.SETTING_IGNORED.of("A setting has no effect: " + cause));
     }
@@ -94,9 +86,9 @@ public record Waiting(Reason reason, String cause, List<Advice> advice) {
     }
 
     /**
-     * For a member that finds no leader.
+     * Builds the diagnosis and the advice for a member that finds no leader.
      *
-     * @param own of a running member, unless one of {@code peers} has usable data
+     * @param own this member's status, whose state must be RUNNING unless one of {@code peers} has usable data
      */
     public static Waiting noQuorum(String finding, ManagedStatus own, ClusterGoal goal, Survey peers) {
         List<ManagedStatus> seen = new ArrayList<>(peers.answers().values());
@@ -120,19 +112,19 @@ public record Waiting(Reason reason, String cause, List<Advice> advice) {
                                 ? ""
                                 : "; the backup store may have later writes, but cannot be read: "
                                         + backups.getError()));
-        // A member rejects a setting that names one outside its list.
+        // A member rejects a continue-from setting that names a member outside its own list.
         if (goal.listsAll()
                 && seen.stream().anyMatch(each -> each.getWantedList().stream()
                         .noneMatch(member -> member.getName().equals(newest.getName())))) {
             waiting = waiting.then(Action.SAME_LIST);
         }
         waiting = seesAll ? waiting.then(Action.BRING_BACK) : waiting.unseen(peers);
-        // Which step loses least is not known until that member has asked the store.
+        // Which recovery loses the fewest writes is unknown until the most up-to-date member has listed its backups.
         boolean isEarly = newest.hasOwnBackups()
                 && !backups.getListed()
                 && backups.getError().isEmpty();
         boolean restores = backups.getRevision() > newest.getRevision();
-        // A member without data may not have asked every member, so its list could omit one that runs.
+        // A member without data may not have polled everyone, so a list that it advises could omit a running member.
         boolean lacksList = restores && !seesAll && own.getState() != State.RUNNING;
         if (isEarly || lacksList || !newest.getRestoreId().isEmpty() || (!seesAll && peers.tlsFailed())) {
             return waiting;
@@ -147,9 +139,9 @@ public record Waiting(Reason reason, String cause, List<Advice> advice) {
     }
 
     /**
-     * The next step of a member that does not see others. They may be serving, so nothing is decided on its word.
+     * Adds the advice for a member that cannot reach its peers: check them first, since they may be serving.
      *
-     * @param lastResort for when they are gone; left out if one of them evidently runs
+     * @param lastResort the action if the peers are gone for good; omitted if a TLS failure shows that one is running
      */
     public Waiting unseen(Survey peers, Action lastResort, String subject) {
         return peers.tlsFailed() ? unseen(peers) : unseen(peers).then(lastResort, subject);

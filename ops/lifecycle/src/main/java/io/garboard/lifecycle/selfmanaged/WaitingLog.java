@@ -27,7 +27,7 @@ public final class WaitingLog {
     public void set(@Nullable Waiting waiting) {
         long now = nanoClock.getAsLong();
         if (waiting != null && !waiting.equals(current)) {
-            // Every ordinary founding and replacement passes through some of these.
+            // Not a warning, because every normal bootstrap and replacement waits briefly.
             LOG.info("waiting ({}): {}", waiting.reason().label(), waiting.text());
             loggedNanos = now;
         } else if (waiting != null && now - loggedNanos >= REPEAT_NANOS) {

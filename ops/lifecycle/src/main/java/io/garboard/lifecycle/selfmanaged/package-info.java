@@ -1,7 +1,7 @@
 /**
- * {@code --self-managed}, while the member runs: {@link MembershipPolicy} decides how the leader replaces and resizes, and {@link
- * Reconciler} carries that out. How such a member starts is in {@code io.garboard.lifecycle.startup}. Nothing here starts a thread or
- * opens a connection, so the simulation runs all of it.
+ * Implements {@code --self-managed} for a running member. {@link MembershipPolicy} decides how the leader replaces,
+ * adds and removes members, and {@link Reconciler} carries that out. See {@code io.garboard.lifecycle.startup} for the
+ * start. Nothing here starts a thread or opens a connection, so the simulation runs all of it.
  */
 @NullMarked
 package io.garboard.lifecycle.selfmanaged;

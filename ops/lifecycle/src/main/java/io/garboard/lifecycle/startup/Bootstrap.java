@@ -33,13 +33,12 @@ public final class Bootstrap {
     private static final long PROBE_MILLIS = 1_000;
     private static final long JOIN_MILLIS = 10_000;
 
-    /** What a member must do that has lost its data. */
+    /** The part of an error message that tells the operator how a member rejoins after it has lost its data. */
     public static final String REJOIN =
             " It had data in this cluster once and has none now, and rejoining under its old ID"
                     + " could lose committed writes. Remove it (etcdctl member remove), add it again (etcdctl member add), and start it"
                     + " with an empty data directory and --initial-cluster-state=existing.";
 
-    /** The member's identity and initial cluster. */
     public record Result(WalIdentity identity, ClusterSettings settings) {}
 
     /** The {@code --initial-cluster*} flags. Each method throws if they are inconsistent. */
@@ -49,10 +48,9 @@ public final class Bootstrap {
 
         List<String> otherUrls() throws IOException;
 
-        /** This member as a founder. */
+        /** Returns the identity and settings with which this member bootstraps a new cluster. */
         Result founding() throws IOException;
 
-        /** Finds this member among those of a running cluster. */
         ClusterMember selfIn(RemoteCluster cluster) throws IOException;
     }
 
@@ -69,11 +67,11 @@ public final class Bootstrap {
     }
 
     /**
-     * Runs before each start.
+     * Determines the member's identity and cluster settings. Runs before each start.
      *
      * @param known the identity in the WAL; null if there is no WAL
-     * @param rules the settings, without founders or remotes
-     * @throws Exclusion.ExcludedException if an earlier run has excluded the member
+     * @param rules the cluster settings, without initial or remote members
+     * @throws Exclusion.ExcludedException if an earlier run has barred the member from its cluster
      */
     public static Result run(
             @Nullable WalIdentity known,
@@ -91,7 +89,7 @@ public final class Bootstrap {
     }
 
     /**
-     * The same for a plan, and records whether its data begins a history of backups.
+     * Determines the identity and cluster settings for a plan, and records whether the data begins a new lineage.
      *
      * @param flags null for a self-managed member, whose plan has the identity
      */
@@ -100,7 +98,7 @@ public final class Bootstrap {
         Result result = flags == null
                 ? new Result(Objects.requireNonNull(plan.identity()), plan.settings())
                 : run(plan.identity(), plan.settings(), flags, dir.markers().wal(), directory);
-        // Backups of older releases are this state's own only if they are newer than that file.
+        // Backups written by older releases belong to this lineage only if they are newer than this marker file.
         if (result.settings().forceNew() || !result.settings().remotes().isEmpty()) {
             dir.markers().set(Markers.Flag.NEW_HISTORY, result.settings().forceNew());
         }
@@ -108,9 +106,9 @@ public final class Bootstrap {
     }
 
     /**
-     * If the others have moved too, only {@code --initial-cluster} tells where they are.
+     * If this member's address has changed, also dials {@code --initial-cluster}, as its peers may have moved too.
      *
-     * @param advertised empty if the flag has its default, which says nothing about where the member is
+     * @param advertised the advertised peer URLs; empty if the flag has its default, which is not a real address
      */
     public static void followMove(
             MembershipControl member, List<String> advertised, Map<String, List<String>> initialCluster) {
@@ -131,7 +129,7 @@ public final class Bootstrap {
     private Result restart(WalIdentity identity) throws IOException {
 
         if (!flags.joinsExisting() && WriteAheadLog.isBlank(wal.disk(), wal.directory())) {
-            // Without the founding entries, no member would ever campaign.
+            // Repeats an interrupted bootstrap. Without the bootstrap entries, no member would ever campaign.
             Result founding = flags.founding();
             if (founding.identity().equals(identity)) {
                 return founding;
@@ -152,8 +150,8 @@ public final class Bootstrap {
             if (member.id() == memberId && !member.clientUrls().isEmpty()) {
                 throw lostData(memberId, "has already been bootstrapped.");
             } else if (member.isStarted() && Set.copyOf(member.peerUrls()).equals(ownUrls)) {
-                // After an import or a replacement, the flags no longer give its id. Nothing is recorded: that cluster
-                // may be on its way out.
+                // After an import or a replacement, the member's id differs from the one that the flags give. No
+                // exclusion is recorded, since the running cluster may be about to be shut down.
                 throw new IOException("member " + Long.toHexString(member.id())
                         + " has already been bootstrapped at this peer URL." + REJOIN
                         + " To bootstrap a new cluster instead, first stop every member of the old one.");
@@ -172,7 +170,7 @@ public final class Bootstrap {
                     ? List.of()
                     : directory.ask(others, PROBE_MILLIS).members();
         } catch (PeerDirectory.IncompatiblePeerException e) {
-            // They may be about to be replaced too.
+            // Not fatal, since the incompatible peers may be about to be replaced too.
             LOG.warn("{}", e.getMessage());
         } catch (IOException e) {
             LOG.debug("no other member runs yet", e);

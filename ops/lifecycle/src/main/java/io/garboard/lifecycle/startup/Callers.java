@@ -9,7 +9,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
-/** The running members that have called a member which waits to start. They may be all that it knows of its cluster. */
+/** Tracks the running peers that have contacted a waiting member, which may know nothing else of its cluster. */
 final class Callers {
 
     private static final int CALLERS_MAX = 16;
@@ -23,20 +23,23 @@ final class Callers {
         this.recorded = new LinkedHashSet<>(markers.callers());
     }
 
-    /** Any thread; the other methods are confined to one. */
+    /** Notes that a peer has contacted this member. Thread-safe, unlike the other methods. */
     void called(List<String> peerUrls, long nowNanos) {
         if (!peerUrls.isEmpty() && (recent.size() < CALLERS_MAX || recent.containsKey(peerUrls))) {
             recent.put(peerUrls, nowNanos);
         }
     }
 
-    /** The peer URLs of those that were recorded, or have called since then. */
+    /** Returns the peer URLs of the persisted callers, and of the peers that have called since {@code nanos}. */
     Stream<List<String>> since(long nanos) {
         recent.values().removeIf(called -> called - nanos <= 0);
         return Stream.concat(recent.keySet().stream(), recorded.stream().filter(urls -> !urls.isEmpty()));
     }
 
-    /** The leader stops calling when it has removed this member's old id, and a restart must not forget to ask for a new one. */
+    /**
+     * Persists the recent callers. The leader stops calling once it has removed this member's old id, and after a
+     * restart the member must still know where to ask to be added.
+     */
     void record() throws IOException {
         for (List<String> urls : recent.keySet()) {
             if (recorded.size() < CALLERS_MAX && !recorded.contains(urls)) {

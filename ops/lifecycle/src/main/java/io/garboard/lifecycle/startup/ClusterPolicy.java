@@ -25,11 +25,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of {@link StartPolicy} in which a self-managed member goes by the other members and the backup store.
+ * Decides how a self-managed member starts when that depends on its peers and the backup store. The rules are:
  *
- * @param finding why its data is unusable, if it is
- * @param mayRun whether it can start on its data as it is
- * @param hasVoters whether its data has other voters, whatever its list says
+ * <ul>
+ *   <li>With a pending {@code restore}, the first listed member restores once all listed members have stopped for it.
+ *       Another member's data becomes obsolete only when the restored cluster has a leader.
+ *   <li>A member without usable data joins once a leader has added it. If all listed members report that they are
+ *       empty, the first of them restores the only lineage, or bootstraps if there is no backup.
+ *   <li>With a pending {@code continue-from}, a reachable majority first tries an election. Failing that, the named
+ *       member forces a new cluster once no other member runs. The others' data becomes obsolete when it leads.
+ *   <li>Any other member with usable data starts on it.
+ * </ul>
+ *
+ * @param finding why the member's data is unusable, if it is
+ * @param mayRun whether the member can start on its data without a repair
+ * @param hasVoters whether the membership in the data has other voters, regardless of the configured list
  */
 record ClusterPolicy(
         ManagedStatus own, String finding, boolean mayRun, boolean hasVoters, ClusterGoal goal, Peers outside) {
@@ -40,7 +50,7 @@ record ClusterPolicy(
                 && own.getState() == State.STOPPED
                 && mayRun
                 && (hasVoters || goal.hasPendingRestore(own.getDecisionsList()))) {
-            // The members are not recorded yet. It reads them from its data when it runs.
+            // The member list is not recorded yet, so the member must start in order to read it from its data.
             return new Start();
         }
         if (restore != null && restore.isPending(own.getDecisionsList())) {
@@ -61,7 +71,7 @@ record ClusterPolicy(
             return Wait.hold(unwanted());
         }
         List<ManagedStatus> leaders = peers().where(ManagedStatus::getLeader);
-        // A forced cluster has the id of the one that it left.
+        // Comparing cluster ids is not enough, since a forced new cluster keeps the id of the original.
         if (leaders.stream().anyMatch(one -> leaders.stream().anyMatch(other -> !Survey.isSameCluster(one, other)))) {
             return Wait.hold(Waiting.severalClusters(names(leaders).toString()));
         }
@@ -130,7 +140,7 @@ record ClusterPolicy(
         return obstacleToFounder();
     }
 
-    /** Every other member has answered. */
+    /** Returns why this member may not bootstrap or restore, or null. Call once all other members have responded. */
     private @Nullable Waiting obstacleToFounder() {
         List<ManagedStatus> dissenters =
                 peers().where(peer -> !peer.getWantedList().equals(goal.members()));
@@ -176,7 +186,7 @@ record ClusterPolicy(
         };
     }
 
-    /** Another member may have a store of its own, with a newer state. */
+    /** Returns a reason to wait if another member's backup store has or may have a newer state, otherwise null. */
     private @Nullable Waiting backupsElsewhere(Backups.Listing listing) {
         for (ManagedMember other : goal.except(own.getName())) {
             ManagedStatus peer = peers().of(other);
@@ -205,7 +215,7 @@ record ClusterPolicy(
         return null;
     }
 
-    /** This member's data is from before the setting, or it has none. */
+    /** Decides the step for a pending restore setting. This member's data predates the setting, or it has none. */
     private Step restore(ClusterGoal.Restore setting) {
         List<ManagedStatus> informed = peers().where(peer -> setting.decision().isRecordedBy(peer));
         List<ManagedStatus> rejecting =
@@ -217,7 +227,7 @@ record ClusterPolicy(
         }
         if (informed.isEmpty()) {
             Backups.Listing listing = outside.backups().get();
-            // A restore that may not work must not cost the quorum. The running member checks it again.
+            // A restore that may fail must not cost the quorum, so the member starts and checks it while running.
             boolean mayServe = own.getState() == State.STOPPED
                     && mayRun
                     && goal.pending(own.getDecisionsList()).equals(List.of(setting.decision()))
@@ -232,7 +242,7 @@ record ClusterPolicy(
         return followRestore(setting, informed);
     }
 
-    /** No member has carried the setting out. */
+    /** Decides the step for a restore that no member has carried out yet. */
     private Step beginRestore(ClusterGoal.Restore setting, Backups.Listing listing, boolean mayServe) {
         if (!listing.impossible().isEmpty()) {
             return own.getState() == State.STOPPED
@@ -257,7 +267,7 @@ record ClusterPolicy(
         return obstacle == null ? new Restore(setting) : Wait.hold(obstacle);
     }
 
-    /** The setting was carried out without this member. */
+    /** Decides the step for a restore that was carried out without this member. */
     private Step followRestore(ClusterGoal.Restore setting, List<ManagedStatus> informed) {
         if (own.getState() != State.STOPPED) {
             return withoutData();
@@ -275,7 +285,7 @@ record ClusterPolicy(
                         .then(Action.START_RESTORED));
     }
 
-    /** A member with peers prepares while it runs, since they may need its vote. */
+    /** Decides how to prepare a restore. A member with peers starts first, since they may need its vote. */
     private Step prepare(boolean mayServe) {
         Waiting obstacle = outside.obstacle();
         if (mayServe
@@ -290,7 +300,7 @@ record ClusterPolicy(
 
     private @Nullable Waiting obstacleToRestore(ClusterGoal.Restore setting) {
         if (Survey.ownUrls(own).isEmpty()) {
-            // Its data could form the old cluster again, so it has not left until that is marked obsolete.
+            // An unlisted member's data could revive the old cluster, so it leaves only once that data is obsolete.
             return own.getState() != State.STOPPED
                     ? unwanted()
                     : new Waiting(Reason.RESTORE, "this member leaves once restore " + setting.id() + " is done");
@@ -308,20 +318,20 @@ record ClusterPolicy(
         return obstacleToFounder();
     }
 
-    /** This member's data is from before the setting. */
+    /** Decides the step for a pending {@code continue-from} setting. This member's data predates the setting. */
     private Step continueFrom(ClusterGoal.ContinueFrom setting) {
         List<ManagedStatus> cluster =
                 peers().where(peer -> Survey.hasUsableData(peer) && peer.getClusterId() == own.getClusterId());
         if (cluster.stream().anyMatch(peer -> peer.getLeader() && Survey.lists(peer, own.getMemberId()))) {
             return new NoteDecision(setting.decision());
         }
-        // The quorum may not be lost at all, so it is tried first.
+        // The quorum may not be lost at all, so a normal election is tried first.
         boolean mayElect = mayRun && !setting.leaderless().isRecordedBy(own);
         for (ManagedStatus peer : cluster) {
             if (peer.getLeader() && !setting.decision().isRecordedBy(peer)) {
                 return new NoteDecision(setting.decision());
             } else if (peer.getLeader()) {
-                // Members that still run the old cluster may have had a leader until this restart.
+                // If a majority still runs the old cluster, it may have had a leader until this restart: rejoin it.
                 long running = cluster.stream()
                         .filter(other -> Survey.lists(other, own.getMemberId()))
                         .count();
@@ -334,19 +344,19 @@ record ClusterPolicy(
         return forceOrWait(setting, cluster);
     }
 
-    /** No leader can be elected. */
+    /** Forces a new cluster if it is to continue from this member, or waits. Call if no leader can be elected. */
     private Step forceOrWait(ClusterGoal.ContinueFrom setting, List<ManagedStatus> cluster) {
         List<ManagedStatus> rivals =
                 peers().where(peer -> peer.getLeader() && peer.getClusterId() != own.getClusterId());
         Waiting split = rivals.isEmpty() ? null : Waiting.severalClusters("this member and " + names(rivals));
         String source = source(setting);
         if (source.equals(own.getName())) {
-            // The others found the setting unnecessary when they had a quorum.
+            // A peer that has recorded the setting dismissed it while the cluster had a quorum.
             boolean spent = cluster.stream().anyMatch(peer -> setting.decision().isRecordedBy(peer));
             if (spent) {
                 return new NoteDecision(setting.decision());
             }
-            // Members that run may be about to elect a leader, and would then serve beside this one.
+            // Running members may be about to elect a leader, and would then serve as a second cluster.
             return outside.quiet() && cluster.stream().noneMatch(peer -> peer.getState() == State.RUNNING)
                     ? new Step.ForceNewCluster()
                     : Wait.hold(
@@ -366,7 +376,10 @@ record ClusterPolicy(
                                 .then(Action.RESTART_WITH_SETTING));
     }
 
-    /** A member is passed over only if it reports that it has no data, so that two never choose themselves. */
+    /**
+     * Returns the name of the member to continue from. A member is skipped only if it reports that it has no usable
+     * data, so that two members never both choose themselves.
+     */
     private String source(ClusterGoal.ContinueFrom setting) {
         List<String> lost =
                 names(peers().where(peer -> peer.getState() == State.EMPTY || peer.getState() == State.UNUSABLE));

@@ -27,7 +27,7 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Names an engine's corrupt rows, so that an operator knows what would be lost, and drops them. */
+/** Lists a backend's corrupt rows, so that an operator knows what would be lost, and drops them. */
 final class DamagedRows {
 
     private static final Logger LOG = LoggerFactory.getLogger(DamagedRows.class);
@@ -37,10 +37,10 @@ final class DamagedRows {
     private DamagedRows() {}
 
     /**
-     * Finds the corrupt rows.
+     * Finds the corrupt rows, and drops them if {@code allowed}.
      *
-     * @param finding why the engine is known to be corrupt
-     * @throws UnusableDataException that names them, unless they may be dropped
+     * @param finding why the backend is known to be corrupt
+     * @throws UnusableDataException if dropping is not allowed; the message lists the rows
      */
     static void drop(DirState state, Engines engines, boolean allowed, String finding)
             throws IOException, StorageException {
@@ -53,13 +53,13 @@ final class DamagedRows {
                         + ". Check the disk, and restore a backup; or start once with --drop-damaged-rows to"
                         + " continue without them: an older value of the same key may reappear");
             }
-            // It may still have the writes of these rows.
+            // Keeps a copy of the WAL, which may still have the writes of the dropped rows.
             if (state.hasWal()) {
                 var unused = new Swap(dir).copyWal(false);
             }
             WalIdentity identity = state.identity();
             if (state.replaceable() && identity != null) {
-                // Until the new cluster is forced, this engine must not rejoin the old one.
+                // With rows missing, this member must not rejoin its old cluster. It may only force a new one.
                 dir.markers().wal().exclude(Exclusion.DIVERGED, identity.memberId());
             }
             LOG.error("{}: dropped because --drop-damaged-rows is set", text);

@@ -20,20 +20,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a data directory holds, as far as its names and headers tell. Corrupt rows and records show only when a member opens them:
- * see {@link Finding}.
+ * The contents of a data directory, as far as file names and headers show. Corrupt rows and records are detected only
+ * when a member opens them: see {@link Finding}.
  *
- * @param interrupted null if no swap is
+ * @param interrupted the swap operation that a crash has interrupted; null if there is none
  * @param incomplete whether a self-managed member is replacing its data
- * @param backend that wrote the engine, or without one the newest kept engine; empty if that is not recorded
+ * @param backend the name of the backend that wrote the data, or else the newest kept copy; empty if not recorded
  * @param replaceable whether another voter has the data too
- * @param rebuilding whether the engine replaces a quarantined one, and may lack data
+ * @param rebuilding whether the backend replaces a quarantined one, and may lack data
  * @param identity null without a WAL, or if nothing in it is readable
  * @param walFromStart whether the WAL still begins with the first entry, and no snapshot is ahead of it
- * @param unused whether the member had no keys when another cluster claimed it
+ * @param unused whether the member had no keys when another cluster turned out to have its peer URL
  * @param obsolete whether the member was removed, or its cluster replaced
  * @param forcedBy empty unless the last start had {@code --force-new-cluster}
- * @param decisions the one-time settings that this data has behind it
+ * @param decisions the recorded outcomes of the restore and continue-from settings
  */
 public record DirState(
         DataDir dir,
@@ -57,7 +57,7 @@ public record DirState(
 
     private static final int BACKEND_BYTES_MAX = 128;
 
-    /** Whose files {@code member} holds. */
+    /** The kind of files that the {@code member} directory holds. */
     public enum Content {
         NOTHING,
         GARBOARD,
@@ -66,7 +66,7 @@ public record DirState(
         /** etcd's WAL without its database. */
         WAL_ONLY,
         UNFINISHED_RESTORE,
-        /** Another process has made a member where an interrupted import had moved etcd's away. */
+        /** Another process has created a {@code member} directory after an interrupted import moved etcd's away. */
         OVERWRITTEN_IMPORT
     }
 
@@ -77,7 +77,7 @@ public record DirState(
         CORRUPT
     }
 
-    /** Only reads, and takes no lock. */
+    /** Inspects the directory without modifying or locking it. */
     public static DirState inspect(DataDir dir) throws IOException {
         boolean hasEngine = dir.isUsed(Name.STORAGE);
         List<KeptCopy> copies = dir.copies();
@@ -109,7 +109,7 @@ public record DirState(
                 dir.etcdCopies());
     }
 
-    /** Whether Garboard has written here, whatever else has. */
+    /** Whether the directory has Garboard's files, even if it also has etcd's. */
     public static boolean isGarboards(DataDir dir) throws IOException {
         return dir.has(Name.LOCK) || dir.has(Name.STORAGE);
     }
@@ -129,7 +129,10 @@ public record DirState(
         return !dir.has(Name.MEMBER) && dir.has(Name.UNFINISHED) ? Content.UNFINISHED_RESTORE : Content.NOTHING;
     }
 
-    /** An etcd that fails on Garboard's WAL, as after kubeadm upgrade, leaves an empty database. */
+    /**
+     * Whether etcd has applied any entry to this database. An etcd that fails to start on Garboard's WAL, as after
+     * {@code kubeadm upgrade}, leaves an empty database behind.
+     */
     private static boolean hasApplied(Path database) throws IOException {
         if (Files.size(database) == 0) {
             return false;

@@ -24,9 +24,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Copies a stopped member's engine into another backend, row for row. The WAL is untouched, so entries that the old engine
- * had not applied are applied to the new one.
- *
+ * Copies a stopped member's data into another backend, row by row. The WAL is untouched, so entries that the old
+ * backend had not applied are applied to the new one.
  */
 public final class EngineConversion {
     private static final Logger LOG = LoggerFactory.getLogger(EngineConversion.class);
@@ -51,7 +50,7 @@ public final class EngineConversion {
             try (StateMachineStorage target = to.open(dir.path(Name.CONVERTED))) {
                 copied = copy(rows, target, bytes);
             }
-            // Reopened, to compare what the backend has stored and not what it remembers.
+            // Reopens the target, so that the comparison reads persisted data rather than a cache.
             try (StateMachineStorage target = to.open(dir.path(Name.CONVERTED));
                     ReadView copy = target.openReadView()) {
                 verify(rows, copy, copied);
@@ -63,7 +62,10 @@ public final class EngineConversion {
         swap.commitConversion();
     }
 
-    /** Opened with other options, a backend can show another database, whose copy would verify and replace the real one. */
+    /**
+     * Checks that the source belongs to this member's WAL. With the wrong options a backend can open another database,
+     * whose copy would pass verification and replace the real data.
+     */
     private static void checkSource(DataDir dir, ReadView source) throws IOException, StorageException {
         long applied = AppliedPosition.of(source).index();
         byte[] walId = source.get(Tables.META, LocalRows.walId());
@@ -141,7 +143,7 @@ public final class EngineConversion {
         }
     }
 
-    /** Skips the checksum mark, which a new engine writes itself and a format 1 engine lacks. */
+    /** Advances the cursor, skipping the checksum marker row. A new backend writes its own, and format 1 has none. */
     private static boolean next(Table table, RowCursor rows) throws StorageException {
         return rows.next() && (!table.equals(Tables.META) || !ChecksummedStorage.isMark(rows.key()) || rows.next());
     }

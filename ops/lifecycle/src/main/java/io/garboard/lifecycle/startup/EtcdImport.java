@@ -31,15 +31,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replaces the data directory of a stopped etcd with a Garboard member of the same ids. Changes nothing until the other voters have
- * stopped etcd too.
+ * Replaces the data directory of a stopped etcd with a Garboard member that has the same cluster and member ids.
+ * Changes nothing until the other voters have stopped etcd too.
  */
 public final class EtcdImport implements Waiter<Step>, Closeable {
 
     private static final Logger LOG = LoggerFactory.getLogger(EtcdImport.class);
     private static final int PROGRESS_SHIFT = 28;
 
-    /** Fails if data of this size would reject every write. */
+    /** Throws if data of this size would exceed the quota, so that the member would reject every write. */
     public interface Quota {
         void check(long inUseBytes) throws IOException;
     }
@@ -55,7 +55,7 @@ public final class EtcdImport implements Waiter<Step>, Closeable {
     private boolean isScanned;
     private long revision;
 
-    /** After {@link #checkLayout}. Checks what is known without reading all of etcd's data. */
+    /** Locks etcd's data, and checks the backend, quota and disk space. Call {@link #checkLayout} first. */
     public EtcdImport(DataDir dir, String name, Engines engines, Quota quota, StartEnvironment environment)
             throws IOException {
         this.dir = dir;
@@ -67,14 +67,14 @@ public final class EtcdImport implements Waiter<Step>, Closeable {
         this.own = status(name);
         this.lock = StoppedEtcd.lock(dir.root());
         try {
-            // Also deletes what an interrupted import has left.
+            // Tests that the backend can be created. This also deletes the leftovers of an interrupted import.
             try (StagedMember trial = StagedMember.beside(dir)) {
                 createBackend(trial);
             }
             try {
                 checkSize(Files.size(dir.path(Name.ETCD_DATABASE)));
             } catch (IOException tooLarge) {
-                // The file is larger than its rows, which may still fit.
+                // etcd's file includes free pages, so the rows themselves may still fit.
                 scan();
             }
         } catch (IOException | RuntimeException e) {
@@ -105,7 +105,7 @@ public final class EtcdImport implements Waiter<Step>, Closeable {
                     + DataDir.of(dir.disk(), root, null).wal() + ", and start without the flag");
         }
         for (Path part : List.of(dir.path(Name.MEMBER), dir.path(Name.WAL), dir.path(Name.SNAP))) {
-            // The new member would silently live on another disk than etcd's.
+            // With a link or mount point, the imported data would silently end up on a different disk than etcd's.
             if (Files.isSymbolicLink(part)
                     || !Files.getAttribute(part, "unix:dev").equals(Files.getAttribute(root, "unix:dev"))) {
                 throw new IOException(part
@@ -149,7 +149,7 @@ public final class EtcdImport implements Waiter<Step>, Closeable {
         return ImportPolicy.targets(own);
     }
 
-    /** Returns the step that it has carried out. */
+    /** Imports or joins if the peers' statuses allow it. Returns the step carried out, or null to keep waiting. */
     @Override
     public @Nullable Step next(@Nullable Survey survey) throws IOException {
         if (survey == null && etcd.members().size() > 1) {
@@ -157,7 +157,7 @@ public final class EtcdImport implements Waiter<Step>, Closeable {
         }
         Step step = new ImportPolicy(own, survey == null ? Survey.NONE : survey).decide();
         if (step instanceof Step.Wait wait) {
-            // While etcd serves, a fault that is found costs nothing. Later, the import finds it as it reads the data.
+            // Scans early while etcd has a quorum, as a fault found now causes no outage. The import checks anyway.
             long voters =
                     etcd.members().stream().filter(each -> !each.learner()).count();
             if (!isScanned && survey != null && survey.etcds() > voters / 2) {
@@ -188,7 +188,7 @@ public final class EtcdImport implements Waiter<Step>, Closeable {
         LOG.info("importing etcd's data in {}", dir.root());
         revision = made.fill(
                 engines, environment.random().nextLong(), environment.random(), (engine, work) -> copy(engine));
-        // This member first: a joining one that has only the first entries must not take itself for the only voter.
+        // Lists this member first, so that a joiner with only the first entries never sees itself as the only voter.
         List<ClusterMember> founders = etcd.members().stream()
                 .sorted(Comparator.comparing(each -> each.id() != identity.memberId()))
                 .toList();
@@ -197,7 +197,7 @@ public final class EtcdImport implements Waiter<Step>, Closeable {
         return own.getEtcdPosition();
     }
 
-    /** Keeps etcd's ids. The leader sends the data. */
+    /** Stages an empty member with etcd's cluster and member ids. The leader will send it the data. */
     private EtcdPosition join(StagedMember made, ManagedStatus inviter) throws IOException {
         LOG.info("joining the imported cluster {}", Long.toHexString(own.getClusterId()));
         createBackend(made);

@@ -13,18 +13,18 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of {@link ClusterPolicy} for a member without usable data whose member list belongs to another tool. It cannot know who
- * else may be empty, so it never restores until a cluster file names them all.
+ * The part of {@link ClusterPolicy} for a member without usable data when another tool manages the membership. The
+ * member cannot know all of its peers, so it never restores until a cluster file lists them.
  */
 record ExternalPolicy(ManagedStatus own, String finding, ClusterGoal goal, Peers outside) {
 
-    /** Null if the cluster file's list decides, as for any self-managed member. */
+    /** Returns the next step, or null if the cluster file lists all members and the ordinary rules apply. */
     @Nullable
     Step decide() {
         List<ManagedStatus> listing = outside.survey().where(peer -> seatIn(peer) != null);
         List<ManagedMember> seats =
                 listing.stream().map(this::seatIn).distinct().toList();
-        // The tool waits for the id that it has added.
+        // Joins under the id that the external tool has added, since the tool waits for that id to start.
         if (seats.size() == 1
                 && seats.get(0).getUnstarted()
                 && !ClusterGoal.External.isReplacement(seats.get(0).getId())) {

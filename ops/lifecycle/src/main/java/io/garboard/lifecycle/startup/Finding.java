@@ -6,22 +6,20 @@ import io.garboard.spi.storage.StorageException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this process has learned about its data by trying to use it. It is not recorded: the next process tries again.
- *
- * @param cause null if no exception showed it
+ * A fault in the member's data, found while trying to use it. It is not persisted, so the next process tries again.
+ * {@code cause} is null unless an exception revealed the fault.
  */
 public record Finding(Kind kind, String text, @Nullable Throwable cause) {
 
     public enum Kind {
-        /** The engine has wrong bytes. */
         CORRUPT_ENGINE,
-        /** A forced start found that a rebuild has not fetched everything. */
+        /** Forcing a new cluster failed, because the backend is being rebuilt and still lacks data. */
         INCOMPLETE_ENGINE,
-        /** The member cannot repair it by itself. */
+        /** The data has a fault that the member cannot repair by itself. */
         UNUSABLE
     }
 
-    /** The one place where a failure is classified. Null unless it is certainly the data's fault: an I/O error is not. */
+    /** Classifies a failed start. Returns null unless the data is certainly at fault, which excludes I/O errors. */
     static @Nullable Finding of(Throwable failure, DirState state, boolean forced) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             String text = String.valueOf(cause.getMessage());
@@ -36,7 +34,7 @@ public record Finding(Kind kind, String text, @Nullable Throwable cause) {
         return null;
     }
 
-    /** A backend refuses an engine that has lost the file with its name. */
+    /** Whether the backend refused to open the data, and the file that records the backend's name is missing. */
     private static boolean isUnmarked(Throwable cause, DirState state) {
         return cause instanceof StorageException e
                 && e.kind() == StorageException.Kind.REFUSED

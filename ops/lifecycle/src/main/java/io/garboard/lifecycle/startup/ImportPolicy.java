@@ -14,14 +14,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides what a member does with the data directory of an etcd member: import it, join the member that has imported, or wait. A pure
- * function of its components.
+ * Decides what a member does with the data directory of an etcd member: import it, join the member that has imported,
+ * or wait. A pure function of its components.
  *
- * <p>The imported cluster has etcd's members, so it needs a majority of them. Each joins only if its own log is no more up to date
- * than the imported one, and cannot run etcd afterwards. That is Raft's election rule: the import has every entry that etcd has
- * committed, however stale the answers were and whoever went back to etcd meanwhile.
+ * <p>The imported cluster has etcd's members, so it needs a majority of them. Each joins only if its own log is no more
+ * up to date than the imported one, and cannot run etcd afterwards. That is Raft's election rule: the import has every
+ * entry that etcd has committed, even if responses were stale or some members went back to etcd meanwhile.
  *
- * @param own of state ETCD, with etcd's members
+ * @param own this member's status, which has the state ETCD and lists etcd's members
  */
 public record ImportPolicy(ManagedStatus own, Survey peers) {
 
@@ -29,7 +29,6 @@ public record ImportPolicy(ManagedStatus own, Survey peers) {
                     status -> status.getEtcdPosition().getTerm())
             .thenComparingLong(status -> status.getEtcdPosition().getIndex());
 
-    /** The peer URLs to ask. */
     public static List<List<String>> targets(ManagedStatus own) {
         return others(own).map(ImportPolicy::urls).toList();
     }
@@ -37,7 +36,7 @@ public record ImportPolicy(ManagedStatus own, Survey peers) {
     public Step decide() {
         for (ManagedMember other : others(own).toList()) {
             ManagedStatus peer = answer(other);
-            // One that has just joined knows no members yet.
+            // Skips a peer that has only just joined, since it has no member list yet.
             if (peer != null
                     && peer.getState() == State.RUNNING
                     && peer.hasEtcdPosition()
@@ -105,13 +104,13 @@ public record ImportPolicy(ManagedStatus own, Survey peers) {
                         .then(Action.REPLACE_MEMBER, id));
     }
 
-    /** Ties go to the lowest id. */
+    /** Whether {@code one} has a more up-to-date etcd log than {@code other}. The lower member id wins a tie. */
     private static boolean isAhead(ManagedStatus one, ManagedStatus other) {
         int order = PROGRESS.compare(one, other);
         return order != 0 ? order > 0 : Long.compareUnsigned(one.getMemberId(), other.getMemberId()) < 0;
     }
 
-    /** Null unless that very member has answered. */
+    /** Returns the member's status, or null unless a response with its cluster id and member id has arrived. */
     private @Nullable ManagedStatus answer(ManagedMember member) {
         ManagedStatus status = peers.answers().get(urls(member));
         return status != null && status.getClusterId() == own.getClusterId() && status.getMemberId() == member.getId()

@@ -11,12 +11,15 @@ public final class ImportSpace {
 
     private ImportSpace() {}
 
-    /** In a cluster, each member holds a snapshot file beside a backend, whose pages may be only half full. */
+    /**
+     * Returns the free bytes needed before the import. In a cluster, each member holds a snapshot file as well as a
+     * backend, whose pages may be only half full.
+     */
     public static long beforehand(long dataBytes, int members) {
         return members == 1 ? dataBytes + WAL_SEGMENT_BYTES : 2 * dataBytes + afterwards(dataBytes, members);
     }
 
-    /** Of the member that has built the new backend. */
+    /** Returns the free bytes that the importing member still needs after it has built the new backend. */
     static long afterwards(long dataBytes, int members) {
         return members == 1 ? WAL_SEGMENT_BYTES : SnapshotSpace.toSend(dataBytes) + 2 * WAL_SEGMENT_BYTES;
     }

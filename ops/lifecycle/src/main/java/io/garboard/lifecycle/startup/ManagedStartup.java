@@ -37,14 +37,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries out the steps of a self-managed member. If the member does not start with a plan, and {@link Startup#recovers}, the caller
- * asks for the next one. Otherwise it reports {@link #started}.
+ * Carries out the startup steps of a self-managed member. If the member fails to start with a plan and
+ * {@link Startup#recovers} is true, the caller asks for the next plan. After a success it calls {@link #started}.
  */
 public final class ManagedStartup implements Waiter<Startup.Plan> {
 
     private static final Logger LOG = LoggerFactory.getLogger(ManagedStartup.class);
 
-    /** A running member redials its peers every second. */
+    /** After this long without an incoming call, no peer is assumed to run. Running peers redial every second. */
     public static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(30);
@@ -58,17 +58,17 @@ public final class ManagedStartup implements Waiter<Startup.Plan> {
     private final WaitingLog log;
     private final RestorePreparation preparation;
 
-    /** Never used by another process, so a member that lost its disk cannot come back under an id that has voted. */
+    /** The id to join under. Unique to this process, so that an emptied member never reuses an id that has voted. */
     private long candidateId;
 
     private final Callers callers;
     private final KnownMembers known;
 
-    /** To be recorded once the member runs. */
+    /** The markers of the {@link Decision}s to persist once the member runs. */
     private final Set<String> decisions = new TreeSet<>();
 
     private ClusterGoal configured;
-    /** The same, with the list that a decision needs. */
+    /** The configured goal, with the recorded member list filled in if a pending one-time setting needs it. */
     private ClusterGoal goal;
 
     private StoredBackups stored = StoredBackups.getDefaultInstance();
@@ -79,7 +79,7 @@ public final class ManagedStartup implements Waiter<Startup.Plan> {
     private volatile long contactNanos;
     private volatile ManagedStatus status;
 
-    /** After {@link Startup#prepare}. */
+    /** Creates the startup of a self-managed member. Call {@link Startup#prepare} first. */
     public ManagedStartup(Startup startup, Supplier<ClusterGoal> goals, Backups backups, StartEnvironment environment)
             throws IOException {
         this.startup = startup;
@@ -121,9 +121,9 @@ public final class ManagedStartup implements Waiter<Startup.Plan> {
     public List<List<String>> targets() {
         configured = goals.get();
         ClusterGoal.External external = configured.external();
-        // A list that omits them must not hide them.
+        // The recorded members are polled too, because the configured list may omit some that still run.
         boolean asksKnown = external != null || configured.hasPendingRestore(status.getDecisionsList());
-        // In a rolling restart, this member's list may name nobody of the cluster that adds it.
+        // Polls callers too: in a rolling restart, this member's list may name no member of the cluster that adds it.
         return Stream.of(
                         configured.except(status.getName()).stream().<List<String>>map(ManagedMember::getPeerUrlsList),
                         asksKnown ? known.others().stream() : Stream.<List<String>>empty(),
@@ -153,7 +153,7 @@ public final class ManagedStartup implements Waiter<Startup.Plan> {
             retryNanos = nanoClock.getAsLong() + RETRY_NANOS;
             LOG.error("cannot start on this data: {}", startup.policy().findingText());
         }
-        // The cause may have been a peer that was down. With a leader, the data is being replaced instead.
+        // Retries a failed start, since a peer may have been down. If there is a leader, it replaces the data instead.
         if (survey != null
                 && nanoClock.getAsLong() - retryNanos >= 0
                 && survey.where(ManagedStatus::getLeader).isEmpty()) {
@@ -203,7 +203,7 @@ public final class ManagedStartup implements Waiter<Startup.Plan> {
                 await(own, wait.waiting(), wait.joinable());
                 if (wait.waiting().reason() == Reason.FORMING
                         && !goal.founder().getName().equals(own.getName())) {
-                    // The founder waits for it.
+                    // The first listed member bootstraps or restores only after this one has listed its backups.
                     var unused = listBackups();
                     await(own, wait.waiting(), wait.joinable());
                 }
@@ -219,7 +219,7 @@ public final class ManagedStartup implements Waiter<Startup.Plan> {
             } else if (step instanceof Step.PrepareRestore) {
                 obstacle = prepare(policy, Objects.requireNonNull(survey));
                 if (obstacle == null) {
-                    // That can take minutes, so the survey is stale.
+                    // Preparing can take minutes, so the peers must be polled again before the next step.
                     return null;
                 }
             } else if (step instanceof Step.Restore restore) {
@@ -277,10 +277,10 @@ public final class ManagedStartup implements Waiter<Startup.Plan> {
 
     private void recordCallers(StartPolicy policy, Step.Wait wait, Survey survey) throws IOException {
         if (wait.joinable()) {
-            // The leader may remove the old id before its own call gets through.
+            // Treats responding peers as callers, since the leader may remove the old id before it gets to call.
             survey.answers().keySet().forEach(urls -> callers.called(urls, nanoClock.getAsLong()));
         }
-        // A follower that lags may still call a member that was removed.
+        // A removed member ignores its callers unless it is rejoining, since a lagging follower may still call it.
         if (wait.joinable() || !policy.state().obsolete()) {
             callers.record();
         }
@@ -318,14 +318,14 @@ public final class ManagedStartup implements Waiter<Startup.Plan> {
         LOG.info("joining cluster {} as a learner", Long.toHexString(inviter.getClusterId()));
         decisions.addAll(inviter.getDecisionsList());
         ClusterGoal.Restore restore = goal.restore();
-        // Otherwise it would count as carried out.
+        // Inherits the rejection, since setAside() would otherwise record the restore as carried out.
         if (restore != null
                 && !survey.where(peer -> restore.rejection().isRecordedBy(peer)).isEmpty()) {
             decisions.add(restore.rejection().marker());
         }
         setAside(policy);
         if (join.memberId() != candidateId) {
-            // A restart would take the same id, so it must keep what this run acknowledges.
+            // A restart would rejoin under the same id, so it must not erase the entries that this run acknowledges.
             keepNewData();
         }
         List<ClusterMember> members = inviter.getMembersList().stream()
@@ -344,7 +344,7 @@ public final class ManagedStartup implements Waiter<Startup.Plan> {
             if (restoreFailure.isEmpty()) {
                 await(own, new Waiting(Reason.FORMING, "restoring from the backup store"), false);
             }
-            // A rollback of the configuration can bring an earlier setting back.
+            // Marks all earlier restores as done, since a rollback of the configuration can bring their settings back.
             backups.list(goal.restore()).restoreIds().stream()
                     .filter(id -> !id.isEmpty())
                     .forEach(id -> decisions.add(Decision.restore(id).marker()));
@@ -368,7 +368,7 @@ public final class ManagedStartup implements Waiter<Startup.Plan> {
         return null;
     }
 
-    /** New data has every present setting behind it. */
+    /** Sets the old data aside. All pending one-time settings count as done, so that none acts on the new data. */
     private void setAside(StartPolicy policy) throws IOException {
         decisions.addAll(policy.state().decisions());
         goal.pending(decisions).forEach(pending -> decisions.add(pending.marker()));
@@ -380,13 +380,13 @@ public final class ManagedStartup implements Waiter<Startup.Plan> {
         return new ClusterMember(candidateId, "", Survey.ownUrls(own), List.of(), false);
     }
 
-    /** With a cluster id that no earlier founding had. */
+    /** Returns the identity for a bootstrapped or restored cluster, with a cluster id that was never used before. */
     private WalIdentity founding() {
         return new WalIdentity(ClusterIdentity.clusterId(List.of(candidateId)), candidateId);
     }
 
     /**
-     * The member runs, and is about to tell the others so.
+     * Completes the startup. Call once the member runs, and before it reports that to its peers.
      *
      * @param restart ends the process so that its supervisor starts it again
      */

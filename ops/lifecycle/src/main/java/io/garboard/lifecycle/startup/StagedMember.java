@@ -14,10 +14,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** A member that a restore or an import builds beside its place. Unless {@link Swap} has committed it, closing deletes it. */
+/** The staging directory of a restore or an import. Closing deletes it, unless {@link Swap} has committed it. */
 public record StagedMember(DataDir dir) implements AutoCloseable {
 
-    /** Fails if there is anything in the member's place. */
+    /** Creates the staging directory. Throws if the data directory already has a member's data or WAL. */
     public static StagedMember create(DataDir dir) throws IOException {
         requireEmpty(dir);
         return beside(dir);
@@ -33,7 +33,7 @@ public record StagedMember(DataDir dir) implements AutoCloseable {
         }
     }
 
-    /** The same beside etcd's member. */
+    /** Creates an empty staging directory, even if a {@code member} directory exists, as etcd's does in an import. */
     public static StagedMember beside(DataDir dir) throws IOException {
         StagedMember staged = new StagedMember(dir);
         Path made = dir.path(Name.UNFINISHED);
@@ -57,19 +57,14 @@ public record StagedMember(DataDir dir) implements AutoCloseable {
         return dir.staged(Name.WAL);
     }
 
-    /** Puts rows into an engine. */
     public interface Filling {
 
-        /**
-         * Returns the last revision.
-         *
-         * @param work an empty directory, which is deleted afterwards
-         */
+        /** Writes the rows, and returns the last revision. {@code work} is an empty, temporary directory. */
         long run(StateMachineStorage engine, Path work) throws IOException, StorageException;
     }
 
     /**
-     * Creates the backend, and returns its last revision.
+     * Creates and fills the backend, and returns its last revision.
      *
      * @param salt see {@link LogBootstrap#begin(StateMachineStorage, long)}
      */

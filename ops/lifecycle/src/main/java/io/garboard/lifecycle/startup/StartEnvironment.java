@@ -10,11 +10,11 @@ import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
 /**
- * What the simulation replaces, besides the disk, the backends and the backup store.
+ * The clocks, random source and executor that a start uses. The simulation replaces them.
  *
- * @param nanoClock monotonic
- * @param random for ids, so it must be unpredictable
- * @param background runs a request to the backup store that may outlast its deadline
+ * @param nanoClock a monotonic clock
+ * @param random generates ids, so it must be unpredictable
+ * @param background runs requests to the backup store, which may outlast the caller's timeout
  */
 public record StartEnvironment(
         LongSupplier nanoClock, InstantSource clock, RandomGenerator random, Executor background) {

@@ -5,11 +5,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings that decide a start.
+ * The flags that determine how a member starts.
  *
  * @param backend {@code --backend}, or its default
- * @param backendNamed whether the flag is given, so that data of another backend is converted
- * @param installed the names of all backends
+ * @param backendNamed whether {@code --backend} is given, in which case data of another backend is converted
+ * @param installed the names of all installed backends
  * @param joinsExisting {@code --initial-cluster-state=existing}
  * @param goal null unless the member is self-managed
  */
@@ -23,7 +23,7 @@ public record StartFlags(
         boolean dropDamagedRows,
         @Nullable ClusterGoal goal) {
 
-    /** For a member with no special flag. */
+    /** Returns the flags of an ordinary start, without self-management, conversion or recovery options. */
     public static StartFlags plain(String backend, Set<String> installed) {
         return new StartFlags("", backend, false, installed, false, false, false, null);
     }

@@ -21,16 +21,18 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides the next step of every start. A pure function of its components.
+ * Decides the next step of a member's start. A pure function of its components. Interrupted operations, imports and
+ * conversions come first. Usable data then starts, after a repair if needed, and unusable data is refused. A
+ * self-managed member with no usable data, or with a pending one-time setting, follows {@link ClusterPolicy}.
  *
- * @param finding null unless this process has tried the data, and failed
+ * @param finding null unless this process has tried to use the data, and failed
  */
 public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags flags) {
 
     static final String FLAG_IGNORED =
             "--force-new-cluster is ignored, because the last start had it too: remove it. To force a new cluster again, first start once without it";
 
-    /** The next step once {@link #prepare} has none. {@code peers} is null if they have not been asked. */
+    /** Returns the next step once {@link #prepare} has none left. {@code peers} is null until they are polled. */
     public Step decide(@Nullable Peers peers) {
         ClusterGoal goal = flags.goal();
 
@@ -62,7 +64,10 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
         return !Collections.disjoint(state.forcedBy(), ownIds());
     }
 
-    /** A member that is moved or renamed keeps one of these. A copy has another path, and another name or none. */
+    /**
+     * Returns hashes of the WAL path and of any non-default member name. A moved or renamed member keeps one of them,
+     * whereas a copy of its directory matches neither.
+     */
     List<String> ownIds() {
         return Stream.of(state.dir().wal().toAbsolutePath().normalize().toString(), flags.name())
                 .filter(text -> !text.equals("default"))
@@ -70,13 +75,16 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
                 .toList();
     }
 
-    /** Another cluster has claimed this member. {@code continue-from} names a member of the one to keep. */
+    /**
+     * Decides the step for a member that bootstrapped alone while another cluster has its peer URL. The operator
+     * chooses the cluster to keep, by naming one of its members in {@code continue-from}.
+     */
     private Step chooseCluster(ClusterGoal goal, Survey peers) {
         ClusterGoal.ContinueFrom setting = goal.continueFrom();
         String chosen = setting == null || setting.decision().isIn(state.decisions()) ? "" : setting.member();
         List<ManagedStatus> leaders = peers.where(ManagedStatus::getLeader);
         if (chosen.equals(flags.name())) {
-            // It is its cluster's only member, so no caller can be one that it leaves behind.
+            // This member is alone in its cluster, so there is no need to wait for other members to stop.
             return start(new Step.ForceNewCluster());
         } else if (!chosen.isEmpty()
                 && leaders.stream()
@@ -97,7 +105,7 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
                         : claimed.then(Action.REJOIN_BY_SETTING, leaders.get(0).getName()));
     }
 
-    /** The steps that come before the member's listeners are opened; null if none is left. */
+    /** Returns the next step that must run before the member's listeners open, or null if none is left. */
     public @Nullable Step prepare() {
         Step step = finishing();
         boolean converts = flags.backendNamed()
@@ -149,7 +157,7 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
         };
     }
 
-    /** The cluster allows a start on this data: repairs it first. */
+    /** Returns {@code run} if the local data is fit to start on, and otherwise a repair, a wait or a refusal. */
     private Step start(Step.Run run) {
         boolean force = run instanceof Step.ForceNewCluster;
         Exclusion exclusion = state.exclusion();
@@ -183,7 +191,7 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
         return run;
     }
 
-    /** Why the member cannot run on its data, with or without a repair; null if nothing says so. */
+    /** Returns why the member cannot run on its data even after a repair, or null if no reason is known. */
     @Nullable
     String unusable() {
         DataDir dir = state.dir();
@@ -212,7 +220,7 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
         } else if (flags.goal() != null && !state.hasWal() && state.engine() != DirState.Engine.ABSENT) {
             return "there is no WAL in " + dir.wal();
         } else if (flags.goal() != null && !state.hasWal() && !state.copies().isEmpty()) {
-            // It may be the last copy, so the member does not count as empty.
+            // The data that was set aside may be the cluster's last copy, so the member does not count as empty.
             return "a replacement did not finish; the earlier data is in "
                     + state.copies().get(state.copies().size() - 1).dir().root();
         }
@@ -223,7 +231,7 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
         return new Step.Refuse(String.valueOf(unusable()), state.exclusion() == Exclusion.LOST_DATA);
     }
 
-    /** What a self-managed member that does not run tells the others. */
+    /** Returns the status that a self-managed member reports to its peers before it runs. */
     ManagedStatus status(ClusterGoal goal) {
 
         ManagedStatus.Builder own = ManagedStatus.newBuilder()
@@ -241,7 +249,7 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
         return own.build();
     }
 
-    /** The backend to start with; {@code replacing} if the engine is about to be set aside. */
+    /** Returns the name of the backend to use. {@code replacing} means that the current data will be set aside. */
     public String backend(boolean replacing) {
         boolean isNew = replacing || state.engine() == DirState.Engine.ABSENT;
         return flags.installed().contains(state.backend()) && !(isNew && flags.backendNamed())
@@ -266,7 +274,7 @@ public record StartPolicy(DirState state, @Nullable Finding finding, StartFlags 
                 state.dir().wal(), Objects.requireNonNull(state.identity()).memberId());
     }
 
-    /** A self-managed member stays up, so that it can tell the others and its probes. */
+    /** Refuses to start. A self-managed member waits instead of exiting, so it can respond to peers and probes. */
     private Step stop(Waiting waiting) {
         return flags.goal() == null ? refuse(waiting.text()) : Step.Wait.hold(waiting);
     }

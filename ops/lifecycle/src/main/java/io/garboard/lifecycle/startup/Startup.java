@@ -24,7 +24,6 @@ public final class Startup {
 
     private static final Logger LOG = LoggerFactory.getLogger(Startup.class);
 
-    /** What a start needs from its process. */
     public interface Host {
 
         Engines engines(String backend);
@@ -32,7 +31,7 @@ public final class Startup {
         /** Creates the directories, and locks them for this process. */
         default void lock() throws IOException {}
 
-        /** Ends with {@link Swap#commitImport}. */
+        /** Imports etcd's data. An implementation must finish with {@link Swap#commitImport}. */
         default void importEtcd() throws IOException {
             throw new IOException("the data directory was written by etcd: start garboard server on it to import it");
         }
@@ -42,11 +41,7 @@ public final class Startup {
         }
     }
 
-    /**
-     * How the member is to start.
-     *
-     * @param identity null if {@link Bootstrap} has to find it
-     */
+    /** The parameters of one attempt to start. {@code identity} is null if {@link Bootstrap} must determine it. */
     public record Plan(
             String backend,
             ClusterSettings settings,
@@ -57,7 +52,7 @@ public final class Startup {
     private final ClusterSettings rules;
     private final Host host;
 
-    /** Each repair is tried once in a process, so that a failing disk causes no loop. */
+    /** The kinds of repair already done. Each runs once per process, so that a failing disk causes no loop. */
     private final Set<Class<?>> repairs = new HashSet<>();
 
     private StartFlags flags;
@@ -77,7 +72,7 @@ public final class Startup {
         for (boolean locked = false; ; ) {
             StartPolicy policy = policy();
             Step step = policy.prepare();
-            // The lock file marks a directory as Garboard's, so etcd's must not get one.
+            // The lock file marks a directory as Garboard's, so it must not be created in etcd's directory.
             boolean isEtcds = step instanceof Step.Import || new Step.Finish(Swap.Interrupted.IMPORT).equals(step);
             if (!locked && !isEtcds && !(step instanceof Step.Refuse)) {
                 host.lock();
@@ -91,19 +86,22 @@ public final class Startup {
         }
     }
 
-    /** A forgotten flag would split off this member at each restart, so it acts again only after a start without it. */
+    /**
+     * Ensures that {@code --force-new-cluster} takes effect again only after a start without it. A forgotten flag would
+     * otherwise split this member from its cluster at each restart.
+     */
     private void followForceFlag(StartPolicy policy) throws IOException {
         if (!flags.forceNewCluster()) {
             dir.markers().wal().clearForcedBy();
         } else if (policy.hadForceFlag()) {
             LOG.warn(StartPolicy.FLAG_IGNORED);
         } else if (!policy.state().hasWal()) {
-            // There is nothing to force, and the cluster that it joins must not be split later.
+            // Without data the flag does nothing. It is marked as used, so that it cannot split the cluster later.
             dir.markers().wal().addForcedBy(policy().ownIds());
         }
     }
 
-    /** The member has started with the last plan, and does not serve yet. */
+    /** Marks {@code --force-new-cluster} as used, if set. Call after the member has started, before it serves. */
     public void started() throws IOException {
         if (flags.forceNewCluster()) {
             dir.markers().wal().addForcedBy(policy().ownIds());
@@ -114,7 +112,7 @@ public final class Startup {
         return flags;
     }
 
-    /** For a member that is not self-managed; {@link ManagedStartup} does the same for the others. */
+    /** Runs startup steps until one yields a plan. Self-managed members use {@link ManagedStartup} instead. */
     public Plan next() throws IOException {
         while (true) {
             StartPolicy policy = policy();
@@ -131,7 +129,7 @@ public final class Startup {
         return MemberStorage.open(dir, host.engines(plan.backend()), flags.dropDamagedRows());
     }
 
-    /** The member did not start. Returns whether its data is the cause, in which case the steps go on. */
+    /** Returns whether the member's data caused a failed start, in which case the caller asks for another plan. */
     public boolean recovers(Throwable failure) throws IOException {
         DirState state = DirState.inspect(dir);
         Finding found = Finding.of(failure, state, forced);
@@ -153,7 +151,7 @@ public final class Startup {
         return new Plan(policy.backend(false), rules.withForceNew(forced), identity);
     }
 
-    /** Runs a step that needs only this machine. */
+    /** Runs a local step, which involves neither the peers nor the backup store. */
     void run(Step step, StartPolicy policy) throws IOException {
         if (step instanceof Step.Refuse refuse) {
             throw refuse.excluded()
@@ -196,7 +194,7 @@ public final class Startup {
             if (found == null) {
                 throw e instanceof IOException io ? io : new IOException(e.getMessage(), e);
             }
-            // A corrupt engine that cannot be converted may still be repaired.
+            // A corrupt backend that cannot be converted may still be repaired.
             finding = step instanceof Step.Convert ? found : found.unusable();
         }
     }

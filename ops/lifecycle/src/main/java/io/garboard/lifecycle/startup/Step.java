@@ -8,49 +8,48 @@ import io.garboard.lifecycle.selfmanaged.Decision;
 import io.garboard.lifecycle.selfmanaged.Waiting;
 import org.jspecify.annotations.Nullable;
 
-/** The next thing that a start does. */
+/** One step of a member's start, as decided by a policy such as {@link StartPolicy}. */
 public sealed interface Step {
 
-    /** Completes or undoes what a crash has interrupted. */
+    /** Completes or undoes an operation on the data directory that a crash has interrupted. */
     record Finish(Swap.Interrupted operation) implements Step {}
 
-    /** Imports etcd's data. In a cluster, {@link ImportPolicy} decides whose. */
+    /** Imports etcd's data. In a cluster, {@link ImportPolicy} decides which member's data is imported. */
     record Import() implements Step {}
 
     record Convert(String from, String to) implements Step {}
 
-    /** Sets the corrupt engine aside, to rebuild it from the WAL and the other members. */
+    /** Sets the corrupt backend aside, to rebuild it from the WAL and the other members. */
     record Quarantine() implements Step {}
 
-    /** Goes back to the quarantined engine, since no other member is left to rebuild it from. */
+    /** Goes back to the quarantined backend, since no other member is left to rebuild it from. */
     record PutBack(KeptCopy copy) implements Step {}
 
-    /** Finds the corrupt rows, and drops them if {@code drop}. */
     record Salvage(boolean drop) implements Step {}
 
-    /** The member runs on the data that it has. */
+    /** A step that starts the member on its existing data. */
     sealed interface Run extends Step {}
 
-    /** Starts on its data. Without any, a member that is not self-managed founds or joins as its flags say. */
+    /** Starts the member normally. Without data, one that is not self-managed bootstraps or joins by its flags. */
     record Start() implements Run {}
 
-    /** Starts on its data as the only member of its cluster. */
+    /** Starts the member on its data as the only member of its cluster. */
     record ForceNewCluster() implements Run {}
 
-    /** The decision depends on the other members. */
+    /** Polls the other members, because the decision depends on their status. */
     record AskPeers() implements Step {}
 
     record Found() implements Step {}
 
     record Restore(ClusterGoal.@Nullable Restore setting) implements Step {}
 
-    /** Stages the restore, or checks this member against what the founder has staged. */
+    /** Stages the restore on the first listed member. Other members check that they can take the staged data. */
     record PrepareRestore() implements Step {}
 
-    /** {@code inviter} lists this id, so a quorum has added it. */
+    /** Joins a cluster as {@code memberId}. {@code inviter} lists that id, so a quorum has added it. */
     record Join(ManagedStatus inviter, long memberId) implements Step {}
 
-    /** Records that a setting needs nothing more from this member. */
+    /** Records that a restore or continue-from setting needs no further action from this member. */
     record NoteDecision(Decision decision) implements Step {}
 
     /** Records that a restore setting cannot be carried out, so that it does not act later. */
@@ -59,7 +58,7 @@ public sealed interface Step {
     /** Records that the member's data has been superseded. */
     record Obsolete() implements Step {}
 
-    /** Asks again later. A leader adds the member only while {@code joinable}. */
+    /** Waits, and decides again later. A leader may add the member meanwhile only if {@code joinable} is set. */
     record Wait(Waiting waiting, boolean joinable) implements Step {
 
         static Wait hold(Waiting waiting) {
@@ -71,6 +70,6 @@ public sealed interface Step {
         }
     }
 
-    /** Exits. {@code excluded} if the member must never take part again under its id. */
+    /** Exits with an error. {@code excluded} means that the member must never rejoin under its current id. */
     record Refuse(String reason, boolean excluded) implements Step {}
 }

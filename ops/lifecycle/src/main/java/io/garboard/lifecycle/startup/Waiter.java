@@ -8,37 +8,38 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A part of a start that depends on the other members. The caller tries {@link #next} without asking them, and then alternates {@link
- * #targets} and {@link #next}, while its peer port answers with {@link #status}. Confined to one thread, except where noted.
+ * A phase of a member's start that depends on its peers. The caller first tries {@link #next} without a survey. It then
+ * repeatedly polls {@link #targets} and calls {@link #next}, while the peer listener serves {@link #status}. Confined
+ * to one thread, except where noted.
  */
 public interface Waiter<T> {
 
     /**
-     * Null while the member has to wait. Blocks during a restore or an import.
+     * Returns the phase's result, or null while the member must wait. Blocks during a restore or an import.
      *
-     * @param survey null before the peer listener is open: an ordinary restart needs no answer from anybody
+     * @param survey the peers' responses; null before the peer listener is open, as an ordinary restart needs none
      */
     @Nullable
     T next(@Nullable Survey survey) throws IOException;
 
-    /** The peer URLs to ask for the next step. */
+    /** Returns the peer URLs to poll before the next call of {@link #next}. */
     List<List<String>> targets();
 
-    /** What this member answers. Any thread. */
+    /** Returns the status that this member reports to its peers. Thread-safe. */
     ManagedStatus status();
 
-    /** Null if it waits for nothing yet. Any thread. */
+    /** Returns what the member is waiting for, or null if it is not waiting yet. Thread-safe. */
     @Nullable
     Waiting waiting();
 
     /**
-     * A running member has called, or the peer listener has just opened. Any thread.
+     * Called when a running member contacts this one, and when the peer listener opens. Thread-safe.
      *
-     * @param peerUrls of the caller; empty if they are unknown
+     * @param peerUrls the peer URLs of the calling member; empty if they are unknown
      */
     default void contacted(List<String> peerUrls) {}
 
-    /** The peer URLs at which this member asks to be added; empty unless it does, and no list would tell the leader. */
+    /** Returns this member's peer URLs if it asks to be added under external membership, or else an empty list. */
     default List<String> joinRequest() {
         return List.of();
     }

@@ -25,7 +25,7 @@ public record KeyRange(ByteString start, ByteString end) {
                 : ORDER.compare(key, start) >= 0 && (end.equals(ZERO) || ORDER.compare(key, end) < 0);
     }
 
-    /** What is left of this range beyond another one that lies within it. */
+    /** Returns the part of this range that follows {@code part}, which must lie within it. */
     public KeyRange after(KeyRange part) {
         return new KeyRange(part.end.isEmpty() ? part.start.concat(ZERO) : part.end, end);
     }

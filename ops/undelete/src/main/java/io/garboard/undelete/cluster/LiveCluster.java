@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Blocking requests to the cluster, retried across leader changes. Confined to one thread. */
 public final class LiveCluster {
-    /** Values can have 1.5 MiB each, and a command may have a heap of 56 MiB. */
+    /** Pages are small, because a value can be 1.5 MiB and the command's heap may be only 56 MiB. */
     private static final int PAGE_KEYS = 16;
 
     private static final int ATTEMPTS = 20;
@@ -34,7 +34,7 @@ public final class LiveCluster {
     private final Connection connection;
     private final long timeoutSeconds;
 
-    /** Receives keys, and returns whether it wants more. */
+    /** Receives each key-value pair, and returns whether to continue. */
     public interface Visitor {
         boolean visit(KeyValue row) throws IOException;
     }
@@ -70,7 +70,7 @@ public final class LiveCluster {
         return first(KeyRange.single(key).request(0));
     }
 
-    /** The first key of a range at a revision, or now with 0. */
+    /** Returns the first key of a range at a revision (0 for the current one), or null if the range is empty. */
     public @Nullable ByteString firstKey(KeyRange range, long revision) throws IOException {
         KeyValue row = first(range.request(revision).setLimit(1).setKeysOnly(true));
         return row == null ? null : row.getKey();
@@ -85,7 +85,7 @@ public final class LiveCluster {
         return response.getKvsCount() == 0 ? null : KeyValue.parseFrom(response.getKvs(0));
     }
 
-    /** Reads a range in pages; with revision 0, each page as it is at that moment. */
+    /** Reads a range in pages. With revision 0, each page is read at the revision that is current at that moment. */
     public void forEach(KeyRange range, long revision, Visitor visitor) throws IOException {
         KeyRange rest = range;
         RangeResponse page;
@@ -101,7 +101,7 @@ public final class LiveCluster {
         } while (page.getMore());
     }
 
-    /** The current header, by a read of any key that the user may read. */
+    /** Returns a current response header. {@code key} can be any key that the user may read. */
     public ResponseHeader header(ByteString key) throws IOException {
         return range(KeyRange.single(key).request(0).setCountOnly(true)).getHeader();
     }
@@ -129,7 +129,7 @@ public final class LiveCluster {
         }
     }
 
-    /** The version of etcd's API; empty if the user may not ask. */
+    /** Returns the etcd version that the cluster reports, or an empty string if it refuses the request. */
     public String version() throws IOException {
         try {
             return ask(member().maintenance()::status, StatusRequest.getDefaultInstance())
@@ -147,7 +147,7 @@ public final class LiveCluster {
                 > 0;
     }
 
-    /** Only for transactions that are guarded against being applied twice. */
+    /** Runs a transaction with retries, so its compares must guard against it being applied twice. */
     public TxnResponse txn(TxnRequest request) throws IOException {
         return ask(member().kv()::txn, request);
     }

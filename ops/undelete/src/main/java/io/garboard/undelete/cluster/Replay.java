@@ -50,7 +50,7 @@ final class Replay {
                         return;
                     }
                 }
-                // A member that is cut off reports the same progress for ever.
+                // Only real progress extends the deadline, as a partitioned member repeats one revision forever.
                 if (response.getEventsCount() > 0 || response.getHeader().getRevision() > reached) {
                     reached = Math.max(reached, response.getHeader().getRevision());
                     extendDeadline();
@@ -65,7 +65,10 @@ final class Replay {
         deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(timeoutSeconds);
     }
 
-    /** Only a progress notification shows that no event is left. Servers ignore the request while the watch lags. */
+    /**
+     * Waits for the next response. Only a progress notification shows that no event is left, and it is requested
+     * repeatedly because servers ignore the request while the watch lags.
+     */
     private WatchResponse next(boolean isCreated) throws IOException {
         while (System.nanoTime() - deadline < 0) {
             WatchResponse response = stream.poll();

@@ -1,4 +1,4 @@
-/** The live cluster, through the API that etcd has too. */
+/** Reads and writes the live cluster, using only the standard etcd API. */
 @NullMarked
 package io.garboard.undelete.cluster;
 

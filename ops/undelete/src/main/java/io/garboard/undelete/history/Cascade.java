@@ -14,12 +14,12 @@ import java.util.NavigableMap;
 import java.util.Queue;
 import java.util.TreeMap;
 
-/** Adds what the garbage collector has deleted with the selected objects: all that they owned, directly or not. */
+/** Adds the selected objects' direct and indirect dependents, which Kubernetes' garbage collector has deleted. */
 public final class Cascade {
 
     private Cascade() {}
 
-    /** Scans the state's segment a second time, unless the selection is a namespace, which holds all of its objects' dependents. */
+    /** Adds the dependents by scanning the history again. A selected namespace already includes its dependents. */
     public static PastState add(LiveCluster cluster, Selection selection, PastState past, Spool spool)
             throws IOException {
         if (selection.surroundings().equals(selection)) {
@@ -50,7 +50,7 @@ public final class Cascade {
                 }
             }
         }
-        // Their owners cannot be seen. The plan blocks them, and says which key is missing.
+        // Includes undecryptable objects, whose owners are unknown. The plan blocks them and names the missing key.
         for (Surroundings.Owned each : around.owned()) {
             if (!each.version().unreadable().isEmpty() && cluster.get(each.key()) == null) {
                 keys.putIfAbsent(each.key(), new PastState.Key(each.version(), false, false));
@@ -59,7 +59,7 @@ public final class Cascade {
         return past.with(keys, around.deletions());
     }
 
-    /** An owned namespace or definition took its objects with it. */
+    /** If a dependent is a namespace or a CRD, adds the objects that were deleted with it. */
     private static void addContents(
             Selection container, PastState past, Spool spool, Map<ByteString, PastState.Key> keys) throws IOException {
         if (container.withContents()) {
@@ -74,7 +74,7 @@ public final class Cascade {
         }
     }
 
-    /** Also true if an interrupted run has restored it, so that the next run finds the same dependents. */
+    /** Whether the object was deleted. Stays true once it is restored, so that a rerun finds the same dependents. */
     private static boolean wasDeleted(LiveCluster cluster, ByteString key, Spool.Stored version) throws IOException {
         KeyValue live = cluster.get(key);
         return live == null

@@ -6,13 +6,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One entry of a history.
+ * One change to a key, as {@code garboard history} lists it.
  *
  * @param time null if unknown
- * @param exact whether the object itself recorded the time
+ * @param exact whether the time comes from the object itself, rather than from an estimate
  * @param manager the field manager; empty if unknown
  * @param details what changed, never with a Secret's values
- * @param value empty for a deletion, and for what must not be shown
+ * @param value empty for a deletion, a Secret, or a value that is not a Kubernetes object
  */
 public record Change(
         ByteString key,
@@ -25,7 +25,7 @@ public record Change(
         ByteString value) {
 
     public enum Type {
-        /** The oldest known version of a key that was created earlier. */
+        /** The oldest known version of a key that was created before the available history begins. */
         EXISTING,
         CREATED,
         UPDATED,

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Lists the changes to the selected keys, oldest first, across segments that may overlap or leave gaps. */
 public final class ChangeLog implements Segment.Listener {
-    /** The control plane's Leases are renewed more often than this. */
+    /** The age at which a time estimate is stale. The control plane renews its Leases more often than this. */
     private static final Duration CLOCK_AGE_MAX = Duration.ofSeconds(30);
 
     private final Selection selection;
@@ -28,7 +28,7 @@ public final class ChangeLog implements Segment.Listener {
     private final Printer printer;
     private final Map<ByteString, Previous> keys = new HashMap<>();
 
-    /** After a gap, the keys that the next segment's initial state has not shown yet. */
+    /** The keys that existed before a gap in the history, and have not been seen after it yet. */
     private final Set<ByteString> unconfirmed = new TreeSet<>(KeyRange.ORDER);
 
     private long start;
@@ -38,11 +38,11 @@ public final class ChangeLog implements Segment.Listener {
     public interface Printer {
         void change(Change change);
 
-        /** No source has the revisions between these two; {@code after} is 0 where the history begins. */
+        /** Reports that the revisions between these two are unavailable. {@code after} is 0 at the beginning. */
         void gap(long after, long next);
     }
 
-    /** @param intactAt the revision before its deletion began; 0 while that has not happened or is unknown */
+    /** A key's previous version. {@code intactAt} is the revision before its deletion began, or 0 if none is known. */
     private record Previous(Spool.Stored version, long intactAt) {}
 
     private ChangeLog(Selection selection, Spool spool, Printer printer) {
@@ -52,7 +52,7 @@ public final class ChangeLog implements Segment.Listener {
         this.printer = printer;
     }
 
-    /** Reads backups from the last full one before {@code since} on, and then the member's history. */
+    /** Lists the changes in the backups, from the last full one before {@code since}, then in the live cluster. */
     public static void list(Sources sources, Selection selection, Instant since, Spool spool, Printer printer)
             throws IOException {
         ChangeLog log = new ChangeLog(selection, spool, printer);
@@ -91,7 +91,7 @@ public final class ChangeLog implements Segment.Listener {
         if (row.revision() <= reached) {
             return;
         }
-        ByteString key = ByteString.copyFrom(row.key().asReadOnlyByteBuffer()); // The row may alias a large response.
+        ByteString key = ByteString.copyFrom(row.key().asReadOnlyByteBuffer()); // Copied, so as not to pin a large response.
         if (row.isDeletion()) {
             deleted(key, row);
         } else {
@@ -167,7 +167,7 @@ public final class ChangeLog implements Segment.Listener {
                         .map(end -> end.minusSeconds(after.number("metadata", "deletionGracePeriodSeconds")))
                 : manager.time("time");
         Instant estimate = estimate(row);
-        // An object that was restored, or only lost a field, carries an older time.
+        // Ignores the object's own time if it is too old, as after an undelete or the mere removal of a field.
         Optional<Instant> exact = own.filter(time -> estimate == null || time.isAfter(estimate.minus(CLOCK_AGE_MAX)));
         ByteString value = after.isObject() && !isSecret ? row.kv().getValue() : ByteString.EMPTY;
         return new Change(
@@ -190,7 +190,7 @@ public final class ChangeLog implements Segment.Listener {
                 .orElse(KubernetesObject.NONE);
     }
 
-    /** The last time before the row, or that of its change file if the cluster has no Leases. */
+    /** Estimates when the row was written: at the last Lease renewal, or without a recent one at its backup time. */
     private @Nullable Instant estimate(Row row) {
         Instant saved = row.savedAt();
         if (row.revision() <= start) {

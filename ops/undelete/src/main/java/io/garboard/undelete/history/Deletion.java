@@ -4,11 +4,6 @@ import com.google.protobuf.ByteString;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The beginning of a key's deletion.
- *
- * @param intactAt the revision just before it
- * @param time the last one known at that revision
- */
+/** The start of a key's deletion. {@code intactAt} is the revision before it, and {@code time} is an estimate. */
 public record Deletion(
         ByteString key, long intactAt, @Nullable Instant time) {}

@@ -11,14 +11,14 @@ import java.util.Queue;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Remembers the last deletions of a scan, since they may belong to the same mistake. */
+/** Keeps the most recent deletions that a scan has seen, since they may be part of the accident being undone. */
 final class Deletions {
-    /** Deletions that are further apart count as unrelated. */
+    /** Deletions that are further apart than this count as unrelated. */
     static final Duration BURST = Duration.ofMinutes(10);
 
     static final int MAX = 1000;
 
-    /** Controllers delete these all the time. */
+    /** Resources that controllers delete routinely. Their deletions are ignored unless they were selected. */
     private static final Set<String> CHURN = Set.of(
             "events",
             "pods",
@@ -55,7 +55,7 @@ final class Deletions {
         return others.size() == MAX;
     }
 
-    /** Those that are not known to be long before this time, and every deletion of the anchor. */
+    /** Returns all deletions of the named key, and any others not over {@link #BURST} older than {@code time}. */
     List<Deletion> near(@Nullable Instant time) {
         List<Deletion> near = new ArrayList<>(ofAnchor);
         for (Deletion other : others) {

@@ -9,7 +9,6 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Names the fields in which two versions of an object differ. */
 final class Differences {
     private static final int SHOWN_MAX = 6;
     private static final int VALUE_CHARS_MAX = 60;

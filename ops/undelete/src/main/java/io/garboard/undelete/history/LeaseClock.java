@@ -8,9 +8,9 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** Revisions have no time, but the control plane renews its Leases every few seconds, and writes the time into them. */
+/** Estimates the time of revisions from the control plane's Leases, which get a timestamp every few seconds. */
 public final class LeaseClock {
-    /** Other Leases may be renewed from any node, whose clock is less trusted. */
+    /** Matches the control plane's Leases. Others may be renewed from any node, whose clock is less trusted. */
     private static final Pattern CONTROL_PLANE =
             Pattern.compile("(kube-)?apiserver-.*|kube-controller-manager|kube-scheduler");
 
@@ -24,7 +24,7 @@ public final class LeaseClock {
         return range;
     }
 
-    /** When a row was written, if it is such a renewal. */
+    /** Returns the renewal time if the row is a control plane Lease. */
     public Optional<Instant> timeOf(KeyValue row) {
         if (!range.contains(row.getKey())
                 || !CONTROL_PLANE

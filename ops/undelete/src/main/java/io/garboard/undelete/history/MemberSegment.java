@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 
 /** The history that the live cluster has not compacted yet. */
 final class MemberSegment implements Segment {
-    /** These send a progress notification ahead of events, which would hide the newest changes. */
+    /** Matches etcd versions whose progress notifications can overtake events, hiding the newest changes. */
     private static final Pattern EARLY_PROGRESS =
             Pattern.compile("3\\.([0-3]\\.\\d+|4\\.([12]?\\d|30)|5\\.(\\d|1[0-2]))");
 

@@ -12,11 +12,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * The selected keys as they were at one revision.
  *
- * @param time the last one known at that revision
+ * @param time the last known time at that revision; null if there is none
  * @param warning empty unless the user may have meant another state
  * @param beforeDeletion whether a deletion began in the very next revision
- * @param oldestSearched the revision before which no deletion was looked for
- * @param deletions those around the revision, which may be part of the same mistake
+ * @param oldestSearched the oldest revision that was searched for deletions
+ * @param deletions the deletions around the revision, which may be part of the same accident
  */
 public record PastState(
         long revision,
@@ -32,12 +32,12 @@ public record PastState(
         return segment.name();
     }
 
-    /** Whether it was read from the live cluster, whose next compaction may remove it. */
+    /** Whether this state was read from the live cluster, whose next compaction may remove it. */
     public boolean isPerishable() {
         return segment instanceof MemberSegment;
     }
 
-    /** The deletions that writing these keys does not undo. */
+    /** Returns the nearby deletions that restoring this state does not undo. */
     public List<Deletion> otherDeletions() {
         Set<ByteString> undone = new HashSet<>();
         List<Deletion> others = new ArrayList<>();
@@ -57,9 +57,9 @@ public record PastState(
     }
 
     /**
-     * One key.
+     * The past state of one key.
      *
-     * @param version the last one without a {@code deletionTimestamp}; null if the segment starts too late to have one
+     * @param version the last version without a {@code deletionTimestamp}; null if the scanned history has none
      * @param terminating whether the object had a {@code deletionTimestamp} at the revision
      * @param decoded whether the value is a readable Kubernetes object
      */

@@ -18,8 +18,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the state at a {@link Point} in one pass over a segment. It keeps the current state, and what each key was at the
- * best revision found so far.
+ * Finds the state at a {@link Point} in one pass over a segment. It keeps the current state, and an undo map back to
+ * the best matching revision so far, which is called the cut.
  */
 final class Rewind implements Segment.Listener {
     private static final PastState.Key ABSENT = new PastState.Key(null, false, false);
@@ -64,7 +64,7 @@ final class Rewind implements Segment.Listener {
     @Override
     public void start(long first) {
         start = first;
-        // A single key may be unchanged since a compacted revision.
+        // Reads the initial state even if the wanted revision is compacted, as a single key may be unchanged since.
         if (point instanceof Point.AtRevision && selection.anchor() != null && !selection.withContents()) {
             lastNeeded = Math.max(lastNeeded, first);
         }
@@ -84,13 +84,13 @@ final class Rewind implements Segment.Listener {
         if (revision > start) {
             var unused = anchorsAtStart();
         }
-        ByteString key = ByteString.copyFrom(row.key().asReadOnlyByteBuffer()); // The row may alias a large response.
+        ByteString key = ByteString.copyFrom(row.key().asReadOnlyByteBuffer()); // Copied, so as not to pin a large response.
         PastState.Key old = current.getOrDefault(key, ABSENT);
         PastState.Key next = row.isDeletion() ? ABSENT : next(old, row);
         beforeRevision.putIfAbsent(key, old);
         if (cut > 0) {
             atCut.putIfAbsent(key, old);
-            atCut.remove(key, next); // Short-lived keys must not add up.
+            atCut.remove(key, next); // Keeps short-lived keys from accumulating in the undo map.
         }
         set(current, key, next);
         if (point instanceof Point.BeforeDeletion
@@ -157,7 +157,7 @@ final class Rewind implements Segment.Listener {
         return done;
     }
 
-    /** Frees the values, once no state of this scan is needed. */
+    /** Frees the spooled values. Call once no state that this scan has returned is needed any more. */
     void discard() throws IOException {
         values.close();
     }
@@ -166,17 +166,17 @@ final class Rewind implements Segment.Listener {
         return start;
     }
 
-    /** {@link Long#MAX_VALUE} if the segment goes further than was needed. */
+    /** Returns the segment's last revision, or {@link Long#MAX_VALUE} if the scan stopped before it. */
     long lastRevision() {
         return end;
     }
 
-    /** Whether the deletion of a namespace or definition was seen only when its contents were gone. */
+    /** Whether a namespace or CRD was undecodable, so its deletion was seen only after its contents were gone. */
     boolean isCutLate() {
         return cutIsLate;
     }
 
-    /** The intact anchors in the initial state. */
+    /** Returns the result of {@link #anchors} as of the segment's first revision. */
     Map<ByteString, Long> anchorsAtStart() {
         if (anchorsAtStart == null) {
             anchorsAtStart = anchors();
@@ -184,7 +184,7 @@ final class Rewind implements Segment.Listener {
         return anchorsAtStart;
     }
 
-    /** The intact anchors in the state that was reached, with their create revisions. */
+    /** Returns the create revisions of the {@link Selection#isAnchor} keys that now exist and are not terminating. */
     Map<ByteString, Long> anchors() {
         return current.entrySet().stream()
                 .filter(entry -> selection.isAnchor(entry.getKey()) && isIntact(entry.getValue()))
@@ -193,7 +193,7 @@ final class Rewind implements Segment.Listener {
                         .createRevision()));
     }
 
-    /** The state at the point; null if the segment does not have it. */
+    /** Returns the state at the requested point, or null if the segment does not contain it. */
     @Nullable
     PastState found(Segment segment) {
         if (point instanceof Point.AtRevision wanted) {

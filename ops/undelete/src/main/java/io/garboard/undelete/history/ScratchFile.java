@@ -19,7 +19,7 @@ import javax.crypto.spec.IvParameterSpec;
 public final class ScratchFile implements Closeable {
     private static final int BLOCK_BYTES = 16;
 
-    /** The JVM uses the processor's AES instructions only after thousands of calls, so calls are kept short. */
+    /** The chunk size for cipher calls. It is small, as the JVM uses AES intrinsics only after thousands of calls. */
     private static final int CALL_BYTES = 512;
 
     private final FileChannel file;

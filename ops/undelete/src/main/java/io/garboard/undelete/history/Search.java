@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Goes back through the segments, from the member's own history on, until one has the wanted state. */
+/** Searches for the requested state, first in the live cluster's history and then in ever older backups. */
 public final class Search {
     private static final int ATTEMPTS = 3;
 
@@ -23,7 +23,7 @@ public final class Search {
     /** The oldest revision that has been searched. */
     private long reached = Long.MAX_VALUE;
 
-    /** The intact anchors at that revision, with their create revisions. Null stands for the live cluster. */
+    /** The {@link Rewind#anchors} at the oldest searched revision. If null, the live cluster is asked instead. */
     private @Nullable Map<ByteString, Long> anchorsReached;
 
     private Search(Sources sources, Selection selection, Point point, Spool spool) {
@@ -33,7 +33,7 @@ public final class Search {
         this.spool = spool;
     }
 
-    /** Finds the state, or fails with what to try next. */
+    /** Finds the selected keys' state at the point, or throws with advice on what to try next. */
     public static PastState run(Sources sources, Selection selection, Point point, Spool spool) throws IOException {
         return new Search(sources, selection, point, spool).run();
     }
@@ -66,7 +66,7 @@ public final class Search {
         if (segments.isEmpty()) {
             return null;
         }
-        // The oldest is the one that starts before the point.
+        // The last segment in the list is the oldest, and the one that starts before the requested point.
         Segment segment = segments.get(segments.size() - 1);
         return scan(segment).found(segment);
     }
@@ -96,11 +96,11 @@ public final class Search {
                 rewind.discard();
             }
         }
-        // Whoever names a snapshot or timeline wants its state, even if the anchor itself was never deleted.
+        // A user who names a snapshot or timeline wants its state, even if no deletion was found in it.
         return newest;
     }
 
-    /** No deletion of an existing anchor can follow its creation. */
+    /** Returns the named key's create revision, if known to exist. Any deletion must precede that revision. */
     private long anchorCreated() {
         return anchorsReached == null || selection.anchor() == null
                 ? Long.MAX_VALUE
@@ -135,7 +135,7 @@ public final class Search {
         return rewind.found(segment);
     }
 
-    /** The API server compacts every five minutes, which ends a scan of the member's history. */
+    /** Scans a segment, and retries if one of kube-apiserver's five-minute compactions interrupts the scan. */
     private Rewind scan(Segment segment) throws IOException {
         long lastNeeded = point instanceof Point.AtRevision at
                 ? at.revision()

@@ -7,14 +7,14 @@ import java.time.Instant;
 /** A part of a cluster's history without gaps: the state at one revision, and every change from there to another. */
 public interface Segment {
 
-    /** Called in this order: {@link #start}, rows and times, and {@link #end} unless the listener is done earlier. */
+    /** Receives a scan: {@link #start}, then rows and times, then {@link #end} unless it is done earlier. */
     interface Listener {
-        /** Rows up to this revision make up the initial state. They come first, and each key's in order. */
+        /** Begins a scan. Rows up to {@code revision} are the initial state: they come first, in order per key. */
         void start(long revision) throws IOException;
 
         void row(Row row) throws IOException;
 
-        /** The cluster was at this revision at this time. Follows the revision's rows. */
+        /** Reports that the cluster was at this revision at this time. Called after the revision's rows. */
         void time(long revision, Instant time);
 
         void end(long revision) throws IOException;
@@ -24,12 +24,12 @@ public interface Segment {
         }
     }
 
-    /** What a backup's file names tell without a download. */
+    /** A segment's start time and last revision, as known from its backup file names without a download. */
     record Bounds(Instant baseTime, long lastRevision) {
         public static final Bounds UNKNOWN = new Bounds(Instant.MIN, Long.MAX_VALUE);
     }
 
-    /** For messages: "the snapshot saved.db". */
+    /** Returns a description for messages, such as "the snapshot saved.db". */
     String name();
 
     default Bounds bounds() {

@@ -7,15 +7,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Where history is read from.
+ * The sources of past versions: the live cluster, and backups or a snapshot.
  *
- * @param withMember false if the saved segments need not be of the live cluster's history, which is then not read
+ * @param withMember whether to read the live cluster's history; false if the saved data may be of another lineage
  */
 public record Sources(LiveCluster cluster, boolean withMember, Saved saved) {
 
-    /** Opened only when needed, so that the last minutes can be read while the backup store is down. */
+    /** The backups or snapshot. Opened lazily, so that recent history is readable while the backup store is down. */
     public interface Saved {
-        /** Newest first. */
+        /** Returns the saved segments, newest first. */
         List<Segment> segments() throws IOException;
     }
 

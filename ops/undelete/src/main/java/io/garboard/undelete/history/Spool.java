@@ -12,21 +12,17 @@ import java.util.stream.Stream;
 
 /** Keeps values on disk, so that memory depends only on the number of keys. */
 public final class Spool implements Closeable {
-    /** For a key, its state and its step in a plan, with room left for the largest responses. */
+    /** The heap budget for a key, its state and its plan step, including headroom for the largest responses. */
     private static final int HEAP_BYTES_PER_KEY = 2048;
 
-    /** Less is not worth a copy. */
+    /** The least amount of garbage for which rewriting a spool file is worthwhile. */
     private static final long GARBAGE_BYTES_MIN = 8 << 20;
 
     private final Path directory;
     private final List<Part> parts = new ArrayList<>();
     private final long keysMax;
 
-    /**
-     * A version of a key whose value is in the spool.
-     *
-     * @param unreadable see {@link Row}
-     */
+    /** A version of a key whose value is in the spool. See {@link Row} for {@code unreadable}. */
     public record Stored(
             long revision,
             long createRevision,
@@ -41,7 +37,7 @@ public final class Spool implements Closeable {
         keysMax = heapBytes / HEAP_BYTES_PER_KEY;
     }
 
-    /** Fails before the heap runs out. */
+    /** Throws if this many keys would not fit into the heap. */
     void checkRoomFor(long keys) throws IOException {
         if (keys > keysMax) {
             throw new IOException(
@@ -50,7 +46,7 @@ public final class Spool implements Closeable {
         }
     }
 
-    /** Changes when its value is moved. */
+    /** The position of a value in a spool file. It is updated when the file is compacted. */
     public static final class Location {
         private ScratchFile file;
         private long offset;
@@ -61,14 +57,14 @@ public final class Spool implements Closeable {
         }
     }
 
-    /** Starts the values of one scan. Those that {@code needed} no longer returns may be dropped by any later addition. */
+    /** Creates the storage for one scan. Adding a value may drop those that {@code needed} no longer returns. */
     Part newPart(Supplier<Stream<Stored>> needed) {
         Part part = new Part(needed);
         parts.add(part);
         return part;
     }
 
-    /** Its disk space follows the values that are needed, not the versions that a scan passes. */
+    /** The values of one scan. The file is compacted, so its size is proportional to the values still needed. */
     final class Part implements Closeable {
         private final Supplier<Stream<Stored>> needed;
         private ScratchFile file = new ScratchFile(directory);

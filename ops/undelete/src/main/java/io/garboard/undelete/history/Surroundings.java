@@ -13,7 +13,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Reads what lay around a past state: the objects that had owners then, and the deletions shortly before and after. */
+/** Collects the objects that had owners at a past revision, and the deletions shortly before and after it. */
 final class Surroundings implements Segment.Listener {
 
     record Owned(ByteString key, String uid, List<String> owners, Spool.Stored version) {}
@@ -47,7 +47,7 @@ final class Surroundings implements Segment.Listener {
 
     @Override
     public void row(Row row) throws IOException {
-        ByteString key = ByteString.copyFrom(row.key().asReadOnlyByteBuffer()); // The row may alias a large response.
+        ByteString key = ByteString.copyFrom(row.key().asReadOnlyByteBuffer()); // Copied, so as not to pin a large response.
         KubernetesObject object = KubernetesObject.headOf(row.kv().getValue());
         boolean begins = object.isTerminating() ? terminating.add(key) : !terminating.remove(key) && row.isDeletion();
         boolean isLater = row.revision() > past.revision();

@@ -1,4 +1,4 @@
-/** Reads past versions of keys, and chooses among them. */
+/** Reads past versions of keys, and finds the state to restore. */
 @NullMarked
 package io.garboard.undelete.history;
 

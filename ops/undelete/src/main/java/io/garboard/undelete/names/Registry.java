@@ -7,7 +7,7 @@ import io.garboard.undelete.cluster.KeyRange;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The keys of one API server. */
+/** Builds and parses the keys that one kube-apiserver stores under its {@code --etcd-prefix}. */
 public final class Registry {
     private static final ByteString SLASH = ByteString.copyFromUtf8("/");
     private static final KubernetesKey OUTSIDE = new KubernetesKey("", "", "", "");
@@ -15,7 +15,7 @@ public final class Registry {
     private final KubernetesPrefixes kubernetes;
     private final ByteString root;
 
-    /** @param etcdPrefix kube-apiserver's flag, with or without slashes around it */
+    /** @param etcdPrefix kube-apiserver's {@code --etcd-prefix}, with or without slashes around it */
     public Registry(String etcdPrefix) {
         kubernetes = KubernetesPrefixes.of(List.of(etcdPrefix));
         root = ByteString.copyFromUtf8(kubernetes.prefixes().get(0));
@@ -25,7 +25,7 @@ public final class Registry {
         return root.concat(ByteString.copyFromUtf8(String.join("/", segments)));
     }
 
-    /** All keys below a path; without segments, all of this API server. */
+    /** Returns the range of all keys below a path. Without segments, that is the API server's whole prefix. */
     public KeyRange directory(String... segments) {
         return KeyRange.prefix(segments.length == 0 ? root : key(String.join("/", segments) + "/"));
     }
@@ -34,12 +34,12 @@ public final class Registry {
         return key("apiextensions.k8s.io/customresourcedefinitions", resource);
     }
 
-    /** Has empty components if the key is not below the prefix. */
+    /** Parses a key. All components of the result are empty if the key is outside the API server's prefix. */
     public KubernetesKey parse(ByteString key) {
         return key.startsWith(root) ? kubernetes.parse(key) : OUTSIDE;
     }
 
-    /** The directory of a key's resource; null if the key is in none. */
+    /** Returns the path of the key's resource below the prefix, such as {@code services/specs}, or null. */
     public @Nullable String directoryOf(ByteString key) {
         if (!key.startsWith(root) || !key.isValidUtf8()) {
             return null;
@@ -50,7 +50,7 @@ public final class Registry {
                 : null;
     }
 
-    /** The name that the commands take: {@code deployments/shop/web}, or else the key. */
+    /** Returns the object's name for the command line, such as {@code deployments/shop/web}, or else the key. */
     public String name(ByteString key) {
         KubernetesKey known = parse(key);
         if (directoryOf(key) == null) {

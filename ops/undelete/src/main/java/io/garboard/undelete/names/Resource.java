@@ -30,7 +30,7 @@ public record Resource(
             "replicationcontrollers",
             "statefulsets");
 
-    /** Directories that are not named after the resource. */
+    /** The key paths of the resources that are not stored under their plural name. */
     private static final Map<String, String> DIRECTORIES = Map.of(
             "apiservices", "apiregistration.k8s.io/apiservices",
             "customresourcedefinitions", "apiextensions.k8s.io/customresourcedefinitions",
@@ -40,7 +40,7 @@ public record Resource(
             "replicationcontrollers", "controllers",
             "services", "services/specs");
 
-    /** Group, scope and kinds with their short names, as of Kubernetes 1.34. */
+    /** The built-in resources of Kubernetes 1.34. Each line has a group, a scope, and kinds with short names. */
     static final List<Resource> BUILT_IN = """
             core namespaced ConfigMap,cm Endpoints,ep Event,ev LimitRange,limits PersistentVolumeClaim,pvc Pod,po PodTemplate
             core namespaced ReplicationController,rc ResourceQuota,quota Secret ServiceAccount,sa Service,svc
@@ -92,7 +92,7 @@ public record Resource(
         return resource.contains(".") && BUILT_IN.stream().noneMatch(known -> known.isCalled(resource));
     }
 
-    /** Whether such an object makes something run, or may have a controller that creates other objects. */
+    /** Whether objects of this resource run containers, or may have a controller that creates other objects. */
     public static boolean isWorkload(String resource) {
         return WORKLOADS.contains(resource) || isCustom(resource);
     }
@@ -110,7 +110,7 @@ public record Resource(
                         .toList());
     }
 
-    /** Whether kubectl takes this lower-case name for it: {@code deploy}, {@code deployments.apps}, {@code deployment.v1.apps}. */
+    /** Whether kubectl accepts this lower-case name for the resource, such as {@code deployment.v1.apps}. */
     boolean isCalled(String name) {
         int dot = name.indexOf('.');
         String first = dot < 0 ? name : name.substring(0, dot);

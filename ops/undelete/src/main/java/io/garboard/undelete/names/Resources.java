@@ -13,7 +13,7 @@ import java.util.Locale;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Finds resources among the built-in ones and the live cluster's definitions. Confined to one thread. */
+/** Looks up resources among the built-in ones and the live cluster's CRDs. Confined to one thread. */
 public final class Resources {
     private final Registry registry;
     private final LiveCluster cluster;
@@ -66,7 +66,7 @@ public final class Resources {
         if (!found.isEmpty()) {
             return found.get(0);
         }
-        // Its definition may have been deleted, or it is from a newer Kubernetes.
+        // The resource is unknown: its CRD may have been deleted, or it may be from a newer Kubernetes.
         int dot = name.indexOf('.');
         String plural = dot < 0 ? name : name.substring(0, dot);
         String group = dot < 0 ? "" : name.substring(dot + 1);
@@ -93,7 +93,7 @@ public final class Resources {
                 .orElse(null);
     }
 
-    /** As in kubectl, a built-in resource hides a custom one. */
+    /** Returns the matching resources. As in kubectl, a built-in resource hides a custom one. */
     private List<Resource> find(Predicate<Resource> wanted) throws IOException {
         List<Resource> builtIn = Resource.BUILT_IN.stream().filter(wanted).toList();
         return builtIn.isEmpty() ? custom().stream().filter(wanted).toList() : builtIn;

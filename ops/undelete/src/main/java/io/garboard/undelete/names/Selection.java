@@ -15,15 +15,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * The keys that a command works on.
  *
- * @param range contains all of them
- * @param anchor the key whose deletion is undone; null if that of any key counts
- * @param withContents whether the anchor is a namespace or a definition, and what is deleted with it is selected too.
- *     Without an anchor, it selects every resource that can be part of a cascade
+ * @param range a range that contains all selected keys
+ * @param anchor the key whose deletion is undone; null if the deletion of any selected key counts
+ * @param withContents whether the anchor is a namespace or CRD whose objects are selected too. Without an anchor, it
+ *     selects every resource that can be part of a cascading deletion
  */
 public record Selection(
         Registry registry, KeyRange range, @Nullable ByteString anchor, boolean withContents) {
 
-    /** They are most of a cluster, and controllers make them again. */
+    /** Resources skipped in a cluster-wide search for dependents: they are numerous, and get recreated anyway. */
     private static final Set<String> BULK = Set.of("events", "pods", "endpointslices", "leases", "nodes");
 
     public static Selection ofRange(Registry registry, KeyRange range) {
@@ -38,7 +38,7 @@ public record Selection(
         return ofKey(registry, registry.key("namespaces", name)).includingContents();
     }
 
-    /** Adds the objects of a namespace or a definition. Any other selection stays as it is. */
+    /** Extends the selection of a namespace or CRD to its objects. Returns any other selection unchanged. */
     public Selection includingContents() {
         String resource = anchor == null ? "" : registry.parse(anchor).resource();
         return resource.equals("namespaces") || resource.equals(Resource.DEFINITIONS)
@@ -60,7 +60,7 @@ public record Selection(
         return registry.name(anchor == null ? range.start() : anchor);
     }
 
-    /** A key that whoever may use this selection may read. */
+    /** Returns a key within the selection, for requests that need any key that the user is permitted to read. */
     public ByteString someKey() {
         return anchor == null ? range.start() : anchor;
     }
@@ -82,7 +82,7 @@ public record Selection(
         return key -> key.equals(anchor) || part.apply(registry.parse(key)).equals(container.name());
     }
 
-    /** The smallest ranges that hold the selected keys at a revision. Finds the resources with one request each. */
+    /** Returns the smallest ranges that hold the selected keys at a revision. Costs one request per resource. */
     public List<KeyRange> rangesAt(LiveCluster cluster, long revision) throws IOException {
         if (!withContents) {
             return List.of(range);

@@ -19,10 +19,10 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What a plan leaves out and the user may have meant.
+ * Suggests further undelete commands for objects that a plan omits, but that the user may have meant.
  *
- * @param byName false if keys were selected, and not Kubernetes objects
- * @param existing the keys of other deletions that the live cluster has again
+ * @param byName whether Kubernetes objects were selected, rather than raw keys
+ * @param existing the keys of other deletions that exist again in the live cluster
  */
 public record Alternatives(Selection selection, PastState past, boolean byName, Set<ByteString> existing) {
 
@@ -36,15 +36,15 @@ public record Alternatives(Selection selection, PastState past, boolean byName, 
                 }
             }
         } catch (IOException ignored) {
-            // This only orders the list. A key that cannot be read or decrypted must not stop the undelete of others.
+            // The lookup only ranks the suggestions, so an unreadable key must not fail the undelete of other keys.
         }
         return new Alternatives(selection, past, byName, existing);
     }
 
-    /** The command lacks the connection and source flags, which may hold a password. */
+    /** A suggested command. It omits the connection and source flags, which may contain a password. */
     public record Choice(String command, String reason) {}
 
-    /** The most likely ones first. */
+    /** Returns the suggested commands for a plan, the most likely ones first. */
     public List<Choice> of(List<Step> plan) {
         List<Choice> choices = new ArrayList<>();
         for (Deletion deletion : past.otherDeletions()) {
@@ -74,7 +74,7 @@ public record Alternatives(Selection selection, PastState past, boolean byName, 
         }
         Set<ByteString> present = new HashSet<>(existing);
         plan.stream().filter(step -> step.write() != null).map(Step::key).forEach(present::add);
-        // A key that is present stays in the list: a controller may have made it again, without its data.
+        // A key that exists again is still suggested, since a controller may have recreated it without its data.
         past.otherDeletions().stream()
                 .filter(deletion -> !deletion.key().equals(selection.anchor()))
                 .sorted(Comparator.<Deletion, Boolean>comparing(deletion -> present.contains(deletion.key()))
@@ -94,7 +94,7 @@ public record Alternatives(Selection selection, PastState past, boolean byName, 
                 + deleted;
     }
 
-    /** How to undo all of these deletions at once; empty if there are too few, or no selection covers them. */
+    /** Returns advice on undoing all nearby deletions at once; empty if there are too few, or no command can. */
     public String forAll() {
         List<Deletion> others = past.otherDeletions();
         if (others.size() < 2) {
@@ -122,7 +122,7 @@ public record Alternatives(Selection selection, PastState past, boolean byName, 
                 + " --to-revision " + revision;
     }
 
-    /** The line is meant to be pasted into a shell, and anybody may have chosen the name. */
+    /** Quotes a word for the shell, since users paste the command, and object names are untrusted input. */
     private static String quoted(String word) {
         return word.matches("[\\w./:-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
     }

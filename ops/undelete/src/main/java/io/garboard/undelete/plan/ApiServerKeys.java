@@ -14,11 +14,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Checks values that kube-apiserver encrypted. One value under a key that it no longer has fails every list of that
- * resource. Its configuration cannot be read from here, but the live values show which keys it uses.
+ * Checks that kube-apiserver can still decrypt a value that it encrypted. A single value under a removed key fails
+ * every list of that resource. Its configuration is not accessible, so its keys are inferred from the live values.
  */
 final class ApiServerKeys {
-    /** {@code k8s:enc:PROVIDER:VERSION:NAME:} */
+    /** Matches the prefix of a value that kube-apiserver encrypted: {@code k8s:enc:PROVIDER:VERSION:NAME:}. */
     private static final Pattern HEADER = Pattern.compile("k8s:enc:(\\w+):v\\d+:([ -9;-~]+):");
 
     private static final int HEADER_BYTES_MAX = 512;
@@ -28,14 +28,14 @@ final class ApiServerKeys {
     private final Set<String> confirmed;
     private final Map<List<String>, Boolean> abandoned = new HashMap<>();
 
-    /** @param confirmed keys that the user says are configured */
+    /** @param confirmed the encryption keys that kube-apiserver has, according to {@code --apiserver-key} */
     ApiServerKeys(Registry registry, LiveCluster cluster, Set<String> confirmed) {
         this.registry = registry;
         this.cluster = cluster;
         this.confirmed = confirmed;
     }
 
-    /** {@code PROVIDER:NAME}; empty if kube-apiserver did not encrypt the value. */
+    /** Returns the value's encryption key as {@code PROVIDER:NAME}; empty if kube-apiserver did not encrypt it. */
     static String keyOf(ByteString value) {
         Matcher header = HEADER.matcher(
                 value.substring(0, Math.min(value.size(), HEADER_BYTES_MAX)).toString(StandardCharsets.ISO_8859_1));
@@ -53,7 +53,7 @@ final class ApiServerKeys {
                         + " its EncryptionConfiguration has that key, then give --apiserver-key " + name);
     }
 
-    /** Whether there are live values, and none uses the key. */
+    /** Whether the resource has live objects, and none of them is encrypted with the named key. */
     private boolean isAbandoned(String directory, String name) throws IOException {
         List<String> question = List.of(directory, name);
         if (!abandoned.containsKey(question)) {

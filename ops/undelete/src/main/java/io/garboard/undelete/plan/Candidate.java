@@ -10,7 +10,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
-/** A key that is about to be written, and what the checks have found. See {@link Step.Write} for the lists. */
+/** A key that may be restored, and the results of its checks. See {@link Step.Write} for the two lists. */
 record Candidate(
         ByteString key,
         KubernetesKey name,

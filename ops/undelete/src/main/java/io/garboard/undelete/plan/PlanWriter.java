@@ -29,10 +29,10 @@ public final class PlanWriter {
 
     private final Map<ByteString, Step> results = new LinkedHashMap<>();
 
-    /** Keys that the plan wanted to write, and that hold something else. */
+    /** The keys whose planned write was skipped or failed its guard. */
     private final Set<ByteString> lost = new HashSet<>();
 
-    /** {@code pause} gives the garbage collector time to see what was written. */
+    /** @param pause waits between waves of writes, so that Kubernetes' garbage collector sees each wave */
     public PlanWriter(LiveCluster cluster, Registry registry, Spool spool, long pastRevision, Runnable pause) {
         this.cluster = cluster;
         this.registry = registry;
@@ -41,7 +41,7 @@ public final class PlanWriter {
         this.pause = pause;
     }
 
-    /** Returns the plan's steps as they turned out, and reports how many writes are done. */
+    /** Writes the plan, and returns its steps with their actual outcomes. {@code progress} gets the count so far. */
     public List<Step> write(List<Step> plan, IntConsumer progress) throws IOException {
         int wave = 0;
         for (WriteOrder.Batch batch : WriteOrder.of(registry, plan)) {
@@ -108,7 +108,7 @@ public final class PlanWriter {
         for (Step step : steps) {
             Step.Write write = step.requireWrite();
             required.addAll(write.containers());
-            // One owner is enough for the garbage collector.
+            // Requires only one owner, since the garbage collector keeps an object while any owner exists.
             write.owners().stream()
                     .filter(owner -> !lost.contains(owner))
                     .findFirst()

@@ -35,7 +35,7 @@ public final class Planner implements Preconditions.Plan {
     private final PastState past;
     private final Spool spool;
     private final Selection selection;
-    /** Dependents were not named, so they are never overwritten. */
+    /** Matches the keys that {@code --overwrite} applies to. Dependents that the user did not select never match. */
     private final Predicate<ByteString> mayOverwrite;
 
     private final Preconditions preconditions;
@@ -57,7 +57,7 @@ public final class Planner implements Preconditions.Plan {
         this.preconditions = new Preconditions(cluster, selection, this, options.apiServerKeys());
     }
 
-    /** Returns the steps in key order, and reports how many are decided. */
+    /** Returns the steps in key order. {@code progress} receives the number of keys decided so far. */
     public List<Step> plan(IntConsumer progress) throws IOException {
         for (ByteString key : past.keys().keySet()) {
             keysByUid.put(KubernetesObject.headOf(pastValue(key)).uid(), key);
@@ -164,7 +164,7 @@ public final class Planner implements Preconditions.Plan {
         return Regenerated.is(name.resource(), candidate.object(), KubernetesObject.of(service));
     }
 
-    /** Null if the live value is to be overwritten. */
+    /** Returns the step that keeps or blocks a key that exists in the live cluster, or null to overwrite it. */
     private @Nullable Step againstLive(Candidate candidate, ByteString value) {
         if (value.equals(candidate.value())) {
             return Step.of(candidate.key(), Action.KEEP, "");
@@ -175,7 +175,7 @@ public final class Planner implements Preconditions.Plan {
         boolean isReplaced = live.isObject()
                 && candidate.object().isObject()
                 && !live.uid().equals(candidate.object().uid());
-        // Their controllers would go on deleting the contents, and then strip the restored object's finalizer.
+        // The namespace or CRD controller would keep deleting the contents, then strip the restored finalizer.
         if (live.isTerminating() && isContainer) {
             return candidate.blocked(
                     "it is still being deleted: wait until it is gone, or remove the finalizers that hold it");

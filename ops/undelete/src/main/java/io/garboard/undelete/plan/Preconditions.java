@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Checks an object against the others that the cluster will have: would it work, and would it stay? */
+/** Checks that a restored object would work and not be deleted again, given the cluster's other objects. */
 final class Preconditions {
     private final LiveCluster cluster;
     private final Selection selection;
@@ -28,13 +28,13 @@ final class Preconditions {
     private final ApiServerKeys apiServerKeys;
     private final Map<ByteString, Presence> presences = new HashMap<>();
 
-    /** The plan that is being made. */
+    /** Gives the checks access to the plan while it is being built. */
     interface Plan {
-        /** Decides on demand. Null if the key is not in the past state, or is being decided. */
+        /** Returns the key's step, deciding it on demand; null if it is not in the past state or is being decided. */
         @Nullable
         Step step(ByteString key) throws IOException;
 
-        /** Empty if the key is not in the past state. */
+        /** Returns the key's value in the state being restored, or an empty value if it has none. */
         ByteString pastValue(ByteString key) throws IOException;
 
         @Nullable
@@ -46,12 +46,7 @@ final class Preconditions {
         Step run(Candidate candidate) throws IOException;
     }
 
-    /**
-     * What a key will hold once the plan is carried out.
-     *
-     * @param uid empty if unknown
-     * @param versions those of a definition
-     */
+    /** A key's state after the plan. {@code uid} is empty if unknown, and {@code versions} are a CRD's versions. */
     private record Presence(boolean exists, boolean terminating, String uid, List<String> versions) {
         static Presence of(@Nullable ByteString value) {
             KubernetesObject object = value == null ? KubernetesObject.NONE : KubernetesObject.of(value);
@@ -79,7 +74,7 @@ final class Preconditions {
         this.apiServerKeys = new ApiServerKeys(registry, cluster, confirmedKeys);
     }
 
-    /** Null if the candidate may be written. */
+    /** Returns the step that skips or blocks the candidate, or null if the candidate may be written. */
     @Nullable
     Step check(Candidate candidate) throws IOException {
         List<Check> checks = List.of(
@@ -137,7 +132,7 @@ final class Preconditions {
                 + (presence.exists() ? " is still being deleted" : " is missing: undelete that first"));
     }
 
-    /** The garbage collector deletes an object when none of its owners exists. */
+    /** Refuses an object if none of its owners will exist, since the garbage collector would delete it again. */
     private @Nullable Step checkOwners(Candidate candidate) throws IOException {
         Step refused = null;
         for (KubernetesObject reference : candidate.object().objects("metadata", "ownerReferences")) {
@@ -174,7 +169,7 @@ final class Preconditions {
                 : null;
     }
 
-    /** A claim without its volume is restored all the same: otherwise a StatefulSet would start on an empty one. */
+    /** Only warns if a PVC's volume is gone. Without the PVC, a StatefulSet would start on an empty volume. */
     private @Nullable Step checkClaim(Candidate candidate) throws IOException {
         String name = candidate.object().text("spec", "volumeName");
         if (!candidate.is("persistentvolumeclaims") || name.isEmpty()) {
@@ -198,7 +193,7 @@ final class Preconditions {
         return null;
     }
 
-    /** A volume without its claim is released at once, and its storage is then reclaimed. */
+    /** Blocks a PersistentVolume without its claim, since it would be released and its storage reclaimed. */
     private @Nullable Step checkVolume(Candidate candidate) throws IOException {
         KubernetesObject claim = candidate.object().object("spec", "claimRef");
         if (!candidate.is("persistentvolumes") || claim.text("uid").isEmpty() || isRetained(candidate.object())) {

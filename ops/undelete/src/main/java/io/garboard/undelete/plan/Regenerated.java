@@ -3,14 +3,14 @@ package io.garboard.undelete.plan;
 import io.garboard.kubernetes.KubernetesObject;
 import java.util.Set;
 
-/** The objects that controllers make again, and that would be stale or never expire if they were restored. */
+/** Identifies objects that controllers recreate, and that would be stale or never expire if they were restored. */
 final class Regenerated {
     private static final Set<String> SLICE_CONTROLLERS =
             Set.of("endpointslice-controller.k8s.io", "endpointslicemirroring-controller.k8s.io");
 
     private Regenerated() {}
 
-    /** @param service the Service of the same name, which decides for Endpoints */
+    /** @param service the Service of the same name; Endpoints are recreated only if it has a selector */
     static boolean is(String resource, KubernetesObject object, KubernetesObject service) {
         return switch (resource) {
             case "events" -> true;

@@ -8,7 +8,7 @@ final class Reruns {
 
     private Reruns() {}
 
-    /** Whether it is meant to run once, and had not finished. */
+    /** Whether the object is a Job or a run-once Pod that had not finished. */
     static boolean isUnfinished(Candidate candidate) {
         KubernetesObject object = candidate.object();
         if (candidate.is("pods")) {

@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The cluster IPs and node ports of the live Services. Only the API server could allocate others. */
+/** Detects conflicts with live Services' cluster IPs and node ports. Only the API server can allocate new ones. */
 final class ServiceAddresses {
     private final Registry registry;
     private final LiveCluster cluster;
@@ -23,7 +23,7 @@ final class ServiceAddresses {
         this.cluster = cluster;
     }
 
-    /** Names an address of this Service that another one has taken. */
+    /** Describes the conflict if another Service has taken a cluster IP or node port of this one. */
     Optional<String> conflict(ByteString key, KubernetesObject service) throws IOException {
         Map<String, ByteString> taken = holders();
         for (String address : addresses(service)) {

@@ -7,10 +7,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What happens to one key.
- *
- * @param note why it is not written, or what will be missing when it is; may be empty
- * @param write null unless the action writes
+ * The action that an undelete plan takes for one key. {@code note} says why the key is not written, or holds a warning,
+ * and may be empty. {@code write} is null unless the action writes.
  */
 public record Step(
         ByteString key,
@@ -25,22 +23,22 @@ public record Step(
     public enum Action {
         CREATE,
         OVERWRITE,
-        /** The live key stays. */
+        /** The key exists in the live cluster, and is left unchanged. */
         KEEP,
-        /** Not needed. */
+        /** The key does not need to be restored. */
         SKIP,
-        /** Needed, but writing it would not work or would do harm. */
+        /** The key should be restored, but writing it would not work or would do harm. */
         BLOCKED
     }
 
     /**
-     * How a key is written.
+     * The value to write for a key, and the write's preconditions.
      *
      * @param liveRevision the live key's mod revision when the plan was made; 0 if it was missing
-     * @param containers what must exist first: its namespace and definition, or a volume's claim
-     * @param owners those that exist or are in the plan
-     * @param rank among an owner's dependents; the highest is its current rollout
-     * @param decoded whether its owners are known
+     * @param containers the keys that must exist first: the object's namespace and CRD, or a volume's claim
+     * @param owners the keys of the object's owners that exist or are in the plan
+     * @param rank the rollout revision; among an owner's dependents, the highest is the current rollout
+     * @param decoded whether the value could be decoded, so that its owners are known
      */
     public record Write(
             Spool.Stored version,

@@ -14,15 +14,15 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Orders the writes, since controllers react to each one. Definitions, namespaces and owners come before what depends on
- * them, and data before workloads.
+ * Orders the writes, since controllers react to each one. CRDs, namespaces and owners come before their dependents, and
+ * data comes before workloads.
  */
 final class WriteOrder {
-    /** Controllers make these as soon as a namespace appears. */
+    /** The objects that controllers create as soon as a namespace appears. */
     private static final Set<String> NAMESPACE_DEFAULTS =
             Set.of("serviceaccounts/default", "configmaps/kube-root-ca.crt");
 
-    /** Well within etcd's default limits for a transaction. */
+    /** The maximum number of keys in a transaction, well within etcd's default limit. */
     private static final int BATCH_KEYS = 8;
 
     private static final int BATCH_BYTES = 1 << 20;
@@ -33,10 +33,10 @@ final class WriteOrder {
     private final List<Batch> batches = new ArrayList<>();
 
     /**
-     * Keys for one transaction: an object, and dependents that its controller would otherwise make first, with new UIDs.
-     * Watchers resume by revision, so each resource has at most one.
+     * The keys of one transaction: an object, and dependents that its controller would otherwise recreate with new
+     * UIDs. A batch has at most one key per resource, because watchers resume by revision.
      *
-     * @param wave the garbage collector must have seen one wave before the next is written
+     * @param wave the round of writes; the garbage collector must have seen one round before the next is written
      */
     record Batch(int wave, List<Step> steps) {}
 
@@ -62,8 +62,8 @@ final class WriteOrder {
                 followers.computeIfAbsent(leader, key -> new ArrayList<>()).add(step);
             }
         }
-        // The garbage collector caches deleted UIDs. If it saw a grandchild first, it would look up the parent,
-        // take the parent's owner for absent, and delete the parent.
+        // Writes in waves, because the garbage collector caches deleted UIDs. If it saw a grandchild first, it would
+        // look up the parent, consider the parent's owner absent, and delete the parent.
         for (int wave = 0; !pending.isEmpty(); wave++) {
             Set<ByteString> owned = new HashSet<>();
             int before = pending.size();
@@ -89,7 +89,7 @@ final class WriteOrder {
         return Resource.isWorkload(resource) || !step.requireWrite().decoded() ? 4 : 3;
     }
 
-    /** The unknown owners of an encrypted object were created before its last change. */
+    /** Returns the revision to sort by. An encrypted object uses its last change, which its unknown owners predate. */
     private static long age(Step step) {
         Step.Write write = step.requireWrite();
         return write.decoded()
@@ -97,7 +97,7 @@ final class WriteOrder {
                 : write.version().revision();
     }
 
-    /** @param owned the objects of this wave that have owners */
+    /** Whether the step can be written in this wave. {@code owned} holds the wave's objects that have owners. */
     private boolean isReady(Step step, Set<ByteString> owned) {
         Step.Write write = step.requireWrite();
         return pending.containsKey(step.key())

@@ -1,4 +1,4 @@
-/** Decides what is written back and in which order, and writes it. */
+/** Plans which keys {@code garboard undelete} restores and in which order, and writes them. */
 @NullMarked
 package io.garboard.undelete.plan;
 
