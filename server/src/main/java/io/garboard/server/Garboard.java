@@ -25,13 +25,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.logging.LogManager;
 
-/**
- * The program's main. Its first argument says under which name it runs: {@code server} for {@code garboard server},
- * {@code etcd} for a program that takes etcd's flags directly.
- */
+/** The main class. The first argument is the command, where {@code etcd} runs the server under etcd's name. */
 public final class Garboard {
 
-    /** Set by the launcher if stdout is a terminal: System.console() says so on some releases of Java, and not on others. */
+    /** The property that the launcher sets if stdout is a terminal. System.console() varies between Java releases. */
     private static final String ON_TERMINAL = "garboard.terminal";
 
     private final PrintStream out;
@@ -60,7 +57,7 @@ public final class Garboard {
             case "rehearse" -> rehearse(rest);
             case "--version", "-version" -> print(Version.current().text());
             default -> {
-                // grpc-java would log stack traces beside the command's own error.
+                // Disables java.util.logging, where grpc-java would add stack traces to the command's own error.
                 LogManager.getLogManager().reset();
                 yield Commands.run(arguments, environment, out, err);
             }
@@ -133,13 +130,13 @@ public final class Garboard {
         }
     }
 
-    /** For the launcher, which records the class archive from it. Not in the help text. */
+    /** A hidden command that runs a sample workload, from which the launcher records the CDS class archive. */
     private int rehearse(List<String> arguments) throws InterruptedException {
         if (arguments.size() != 1) {
             return usageError("rehearse needs a directory", "");
         }
         if (Runtime.version().feature() < 25) {
-            // Java 17 crashes while it archives the lambdas of the provider's signed jar.
+            // Java 17 crashes when it archives lambdas from the signed jar of the native crypto provider.
             System.setProperty("garboard.nativeCrypto", "false");
         }
         try {

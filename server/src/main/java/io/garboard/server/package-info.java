@@ -1,5 +1,5 @@
 /**
- * The program. Starting point: {@link io.garboard.server.Garboard}, which reads the configuration and hands it to
+ * The entry point. {@link io.garboard.server.Garboard} reads the configuration and passes it to
  * {@link io.garboard.server.launch.ServerProcess}.
  */
 @NullMarked

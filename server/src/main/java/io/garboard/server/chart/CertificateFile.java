@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The certificates in a file of a Secret. There are none if it is missing or unreadable, since the chart did not write it then. */
+/** The certificates in one file of a Secret. Empty if the file is missing or invalid, and thus not the chart's. */
 record CertificateFile(List<X509Certificate> certificates) {
 
     static CertificateFile of(@Nullable String pem) {
@@ -52,7 +52,7 @@ record CertificateFile(List<X509Certificate> certificates) {
         return hostsWith(hosts).equals(hostsWith(List.of()));
     }
 
-    /** The first certificate's names and addresses, and these. */
+    /** Returns the first certificate's subject alternative names plus {@code more}, without duplicates. */
     List<String> hostsWith(List<String> more) throws IOException {
         try {
             Collection<List<?>> names = certificates.get(0).getSubjectAlternativeNames();

@@ -7,24 +7,27 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Looks for signs that a release has run with keys. Its objects alone are none: {@code kubectl apply} creates them with the hook. */
+/**
+ * Looks for evidence that a Helm release has already run with encryption keys. The mere existence of its objects is no
+ * evidence, because {@code kubectl apply} creates them at the same time as the hook.
+ */
 public record EarlierData(Reader namespace, String release) {
 
     private static final int MEMBERS_MAX = 7;
-    /** The StatefulSet controller creates a claim and its Pod in one step. */
+    /** A PVC older than its Pod by more than this had an earlier Pod, as a StatefulSet creates both together. */
     private static final Duration TOGETHER = Duration.ofSeconds(10);
 
-    /** Reads the object at a path such as {@code pods/web}, which may be a missing node. */
+    /** Reads the Kubernetes object at a path such as {@code pods/web}. Returns a {@code MissingNode} if absent. */
     public interface Reader {
         JsonNode read(String path) throws IOException;
     }
 
-    /** The object that is such a sign; null if there is none. */
+    /** Returns the name of an object which shows that the release may have encrypted data, or null. */
     @Nullable
     String find() throws IOException {
         JsonNode config = namespace.read("configmaps/" + release);
         if (!config.isMissingNode() && !config.path("data").toString().contains("/etc/garboard/keys/")) {
-            // Encryption or backups are being turned on.
+            // The release has run without keys so far: encryption or backups are only now being enabled.
             return null;
         }
         for (int n = 0; n < MEMBERS_MAX; n++) {

@@ -26,7 +26,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 
-/** The namespace that this Pod runs in. Three calls do not warrant a Kubernetes client library. */
+/** A minimal Kubernetes API client for this Pod's namespace. Three calls do not warrant a client library. */
 public final class KubernetesNamespace implements SecretStore {
 
     private static final Path ACCOUNT = Path.of("/var/run/secrets/kubernetes.io/serviceaccount");
@@ -106,7 +106,7 @@ public final class KubernetesNamespace implements SecretStore {
         send(request, "secrets/" + name, 0);
     }
 
-    /** The object at a path such as {@code pods/web}, or a missing node. */
+    /** Returns the Kubernetes object at a path such as {@code pods/web}, or a {@code MissingNode} if absent. */
     public JsonNode read(String path) throws IOException {
         HttpResponse<String> response = send(request(path), path, 404);
         return response.statusCode() == 404 ? JSON.missingNode() : JSON.readTree(response.body());
@@ -132,7 +132,7 @@ public final class KubernetesNamespace implements SecretStore {
             throw new IOException("cannot reach the API server at " + server.getAuthority() + ": " + e, e);
         }
         if (response.statusCode() / 100 != 2 && response.statusCode() != expectedError) {
-            // An admission webhook's message could quote the Secret.
+            // The response body is omitted, because an admission webhook's message could quote the Secret.
             throw new IOException("the API server answered " + response.statusCode() + " for " + name
                     + ": check the hook's Role, and the namespace's quota and admission policies");
         }

@@ -19,16 +19,16 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Creates a release's missing Secrets, and renews the certificates that its CAs have issued. The CAs are stored before anything that
- * they sign, so an interrupted run can be repeated.
+ * Creates a Helm release's missing Secrets, and renews the certificates that its CAs have issued. The CAs are stored
+ * before anything that they sign, so an interrupted run can be repeated.
  *
- * @param renewal unless empty, certificates that were issued under another value are renewed
- * @param log hears of each change
+ * @param renewal a renewal token; unless it is empty, certificates issued under another token are renewed
+ * @param log receives a line for each change
  */
 public record ReleaseSecrets(
         SecretStore store, String release, String renewal, InstantSource clock, Consumer<String> log) {
 
-    /** Three, so that a Kubernetes user cannot pass for a client of the store, nor that client for a member. */
+    /** Separate CAs keep a Kubernetes user from posing as a datastore client, and such a client as a member. */
     private static final List<String> AUTHORITIES = List.of("store", "peer", "apiserver");
 
     private static final String RENEWAL = "renewal";
@@ -39,7 +39,7 @@ public record ReleaseSecrets(
         Map<String, String> make() throws IOException;
     }
 
-    /** Must come first, since {@code earlier} takes the CAs for a sign that keys were made. */
+    /** Creates the encryption and backup keys. Call first, since existing CAs count as evidence of earlier keys. */
     public void keys(EarlierData earlier) throws IOException {
         ensure("keys", () -> {
             String sign = earlier.find();
@@ -88,7 +88,7 @@ public record ReleaseSecrets(
         }
     }
 
-    /** Makes sure of a key for service account tokens. The API server's Secret has none if cert-manager writes it. */
+    /** Ensures a signing key for service account tokens, which a Secret written by cert-manager lacks. */
     public void tokenKey(String apiServerSecret) throws IOException {
         Map<String, String> files = store.get(apiServerSecret);
         if ((files == null || !files.containsKey("sa.key")) && !authorities().containsKey("sa.key")) {
@@ -97,7 +97,7 @@ public record ReleaseSecrets(
         }
     }
 
-    /** Returns whether our CA has issued it. A user's own certificate is left alone. */
+    /** Creates or renews a certificate. Returns false, and changes nothing, if the release's CA did not issue it. */
     private boolean ensureCertificate(String suffix, String use, String subject, List<String> hosts)
             throws IOException {
         Map<String, String> files = ensure(suffix, () -> certificate(use, subject, hosts));
@@ -148,7 +148,7 @@ public record ReleaseSecrets(
         return authorities != null && certificate.isSignedBy(CertificateFile.of(authorities.get(use + ".crt")));
     }
 
-    /** With the key for service account tokens, which must outlive a renewed certificate too. */
+    /** Gets or creates the CA Secret. It also has the service account signing key, which must survive renewals. */
     private Map<String, String> authorities() throws IOException {
         return ensure("ca", () -> {
             refuseLostAuthorities();
@@ -165,7 +165,7 @@ public record ReleaseSecrets(
     private void refuseLostAuthorities() throws IOException {
         for (String use : AUTHORITIES) {
             Map<String, String> files = store.get(release + "-" + use);
-            // make-secrets can give its CAs the same names, but writes keys in SEC 1.
+            // The make-secrets script can use the same CA names, but its keys are SEC 1, not PKCS #8.
             if (files != null
                     && files.getOrDefault("tls.key", "").contains("BEGIN PRIVATE KEY")
                     && CertificateFile.of(files.get("tls.crt")).hasIssuer("CN=" + authorityName(use))) {
@@ -206,7 +206,7 @@ public record ReleaseSecrets(
         return content;
     }
 
-    /** The hook's temporary directory is in memory. */
+    /** Generates the content of a key file. The hook's temporary directory is in memory, so no key reaches a disk. */
     private String newKeyFile() throws IOException {
         Path directory = Files.createTempDirectory("garboard-key-");
         try {

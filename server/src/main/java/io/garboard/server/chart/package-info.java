@@ -1,4 +1,4 @@
-/** What the Helm chart's hook runs: it creates a release's Secrets through the Kubernetes API. */
+/** The Helm chart's hook, which creates a release's Secrets through the Kubernetes API. */
 @NullMarked
 package io.garboard.server.chart;
 

@@ -38,14 +38,13 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code garboard backup …}: what is in a store that servers keep up to date with {@code --backup-config}. */
+/** The {@code garboard backup} commands, for the automatic backups that {@code --backup-config} enables. */
 @Command(name = "backup", description = "List, verify and restore automatic backups.")
 final class BackupCommand {
 
     private static final String ENCRYPTED = ": it has encrypted files, so name their keyService in the configuration";
     static final String PLUGINS = "Directory of backup store and key service plugins.";
 
-    /** Where the store is. */
     static final class StoreFlags {
 
         @Option(
@@ -95,7 +94,7 @@ final class BackupCommand {
             }
         }
 
-        /** The histories that may be meant; at least one. */
+        /** Returns the lineages that match the flags. Throws if the store has no matching backup. */
         List<BackupHistory> candidates(BackupStore store, Catalog all) throws IOException {
             Catalog catalog = ofCluster(all);
             if (catalog.files().isEmpty()) {
@@ -132,7 +131,6 @@ final class BackupCommand {
         }
     }
 
-    /** Which state is meant. */
     static final class PointFlags {
 
         @Option(
@@ -287,7 +285,7 @@ final class BackupCommand {
         }
     }
 
-    /** And this configuration has no key service. */
+    /** Whether the store has encrypted files that are unreadable because its configuration has no key service. */
     private static boolean isEncrypted(BackupStore store) throws IOException {
         return store.list().stream().anyMatch(EncryptedStore::isEncrypted);
     }

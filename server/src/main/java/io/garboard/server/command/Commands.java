@@ -28,7 +28,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/** {@code garboard} with everything but serving. */
+/** The picocli root command, which runs every {@code garboard} subcommand except the server and the proxy. */
 @Command(
         name = "garboard",
         description = "An etcd-compatible datastore for Kubernetes control planes.",
@@ -64,7 +64,7 @@ public final class Commands implements Runnable {
         this(environment, out, err, "");
     }
 
-    /** If the first argument names a command, only that one is set up: reading the annotations of all delays each start. */
+    /** Sets up only the subcommand that {@code first} names, if any, since reading all annotations is slow. */
     Commands(Map<String, String> environment, PrintStream out, PrintStream err, String first) {
         this.environment = environment;
         this.out = new PrintWriter(out, true, StandardCharsets.UTF_8);
@@ -80,10 +80,10 @@ public final class Commands implements Runnable {
             commands.addSubcommand(named.get());
         } else {
             all.values().forEach(command -> commands.addSubcommand(command.get()));
-            // Behind the others, so that the list begins with what matters most.
+            // Added last, so that the help lists the most important commands first.
             commands.getCommandSpec().addMethodSubcommands();
         }
-        // These are handed on to all subcommands that are there by now.
+        // picocli applies these settings only to subcommands that have already been added.
         commands.setOut(this.out)
                 .setErr(new PrintWriter(err, true, StandardCharsets.UTF_8))
                 .setOverwrittenOptionsAllowed(true)
@@ -111,11 +111,11 @@ public final class Commands implements Runnable {
         return all;
     }
 
-    /** Scripts for etcdctl give the connection flags to its offline commands too, which ignore them. */
+    /** Builds {@code snapshot}. Its offline subcommands ignore connection flags, which etcdctl scripts may pass. */
     private static CommandLine snapshotCommand() {
         CommandLine snapshot = new CommandLine(new SnapshotCommand());
         snapshot.getSubcommands().forEach((name, command) -> {
-            // An alias has an entry of its own.
+            // Skips aliases, which appear in the map as additional entries for the same command.
             if (!name.equals("save") && name.equals(command.getCommandName())) {
                 for (OptionSpec option :
                         CommandSpec.forAnnotatedObject(new MemberConnection()).options()) {
@@ -136,7 +136,7 @@ public final class Commands implements Runnable {
         }
         CommandLine root = new Commands(environment, out, err, given.isEmpty() ? "" : given.get(0)).commands;
         List<String> moved = LeadingFlags.move(root, given);
-        // These parse their own flags, and the launcher picks JVM options by the first argument.
+        // "server" and "proxy" must come first: they parse their own flags, and determine the launcher's JVM options.
         if (!moved.equals(given)
                 && !given.contains("--help")
                 && !given.contains("-h")
@@ -194,7 +194,7 @@ public final class Commands implements Runnable {
         return ExitCode.USAGE;
     }
 
-    /** picocli's messages repeat the arguments around the mistake, which may be passwords. */
+    /** Describes a usage error without the nearby arguments that picocli would quote, which may be passwords. */
     private static String problem(ParameterException e) {
         if (!(e instanceof UnmatchedArgumentException unmatched)
                 || unmatched.getUnmatched().isEmpty()) {
@@ -233,7 +233,7 @@ public final class Commands implements Runnable {
         boolean expected = e instanceof IOException || e instanceof UncheckedIOException;
         String prefix = command.getCommandSpec().qualifiedName(" ").replaceFirst(" ", ": ") + ": ";
         if (e instanceof AmbiguousRestoreException ambiguous) {
-            // The lines come from the list, so a newline in any text is still escaped.
+            // Prints each choice separately, so that a newline inside a choice is still escaped.
             err.println(prefix + Printable.escape(ambiguous.summary()) + ":");
             ambiguous.choices().forEach(choice -> err.println("  " + Printable.escape(choice)));
         } else if (expected) {

@@ -13,7 +13,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code garboard create-secrets}: the chart's hook. Its flags are the chart's business, so it is not listed. */
+/** {@code garboard create-secrets}, the Helm chart's hook. It is hidden because its flags are internal. */
 @Command(
         name = "create-secrets",
         hidden = true,
@@ -52,7 +52,7 @@ final class CreateSecretsCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         KubernetesNamespace namespace = new KubernetesNamespace(environment);
-        // Variables, since the chart may be newer than the image, which would reject an unknown flag.
+        // Not flags, because the chart may be newer than the image, which would reject an unknown flag.
         String renewal = environment.getOrDefault("RENEWAL", "");
         String apiServerSecret = environment.getOrDefault("APISERVER_SECRET", "");
         ReleaseSecrets secrets = new ReleaseSecrets(namespace, release, renewal, InstantSource.system(), output::line);

@@ -21,7 +21,7 @@ final class EtcdctlSettings {
         this.environment = ((Commands) command.root().userObject()).environment;
     }
 
-    /** An empty variable counts as unset, as in etcdctl. */
+    /** Returns the flag's value, else the variable's, else null. An empty variable counts as unset, as in etcdctl. */
     @Nullable
     String text(String flag, @Nullable Object given) {
         if (given != null) {
@@ -46,7 +46,7 @@ final class EtcdctlSettings {
         };
     }
 
-    /** Zero counts as unset. */
+    /** Returns the setting as a duration, or {@code otherwise} if it is unset or zero. */
     Duration duration(String flag, @Nullable String given, Duration otherwise) {
         try {
             Duration duration = GoLiterals.parseDuration(Objects.requireNonNullElse(text(flag, given), "0"));

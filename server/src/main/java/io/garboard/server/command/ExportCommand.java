@@ -27,7 +27,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code garboard snapshot export}: the way back to etcd, for which no member has to run. */
+/** {@code garboard snapshot export}: writes a snapshot that etcd can restore. No member has to be running. */
 @Command(
         name = "export",
         aliases = "decrypt",
@@ -81,7 +81,7 @@ final class ExportCommand implements Callable<Integer> {
 
     private long revision;
 
-    /** Of the last entry in a data directory's WAL; 0 for other sources. */
+    /** The Raft term of the last WAL entry if the source is a Garboard data directory, otherwise 0. */
     private long term;
 
     @Override
@@ -115,7 +115,7 @@ final class ExportCommand implements Callable<Integer> {
 
     private long write(Path source, Path target) throws IOException {
 
-        // A container's /tmp may be small, or count as memory.
+        // Temporary files go next to the target, because a container's /tmp may be small or count as memory.
         Path volume = Objects.requireNonNull(target.toAbsolutePath().getParent());
         DataDir stopped = DataDirectory.at(source, walDir);
         if (!backups.isGiven() && !(Files.isDirectory(source) && DirState.isGarboards(stopped))) {

@@ -20,7 +20,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code garboard history}. */
 @Command(
         name = "history",
         description = "List the versions of objects or keys, oldest first.",
@@ -76,7 +75,7 @@ final class HistoryCommand implements Callable<Integer> {
                         output.misuse("--since: '" + since + "' (expected: as in 72h, or " + Times.EXPECTED + ")"));
     }
 
-    /** Prints as it reads, so that memory does not grow with the history. */
+    /** Prints each change as it is read, so that memory use does not grow with the length of the history. */
     private final class Lines implements ChangeLog.Printer {
         private static final String FORMAT = "%-21s  %8s  %-11s  %-40s  %-25s  %s";
 

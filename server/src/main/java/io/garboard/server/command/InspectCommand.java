@@ -37,14 +37,13 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code garboard inspect}: a data directory's state, and what the next start would do with it. */
 @Command(
         name = "inspect",
         description =
                 "Show a data directory's state, its kept copies, and what the next start would do. Changes nothing.")
 final class InspectCommand implements Callable<Integer> {
 
-    /** The default quota. Nothing is written. */
+    /** The capacity with which backends are opened. The default quota suffices, since nothing is written. */
     private static final long CAPACITY_BYTES = 2L << 30;
 
     @Mixin
@@ -164,7 +163,7 @@ final class InspectCommand implements Callable<Integer> {
                 selfManaged ? new ClusterGoal(List.of(), true, true, null, null) : null);
     }
 
-    /** The chart keeps each store in a directory of its volume. */
+    /** Throws with a hint if the real data directory is the path's parent or, as with the Helm chart, a child. */
     private void refuseNeighbourOfData() throws IOException {
         List<Path> found = new ArrayList<>();
         try (Stream<Path> children = Files.list(root)) {

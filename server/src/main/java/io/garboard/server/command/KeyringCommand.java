@@ -13,7 +13,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code garboard keyring …}: asks a running member about its keyring, or looks after a key file here. */
+/** The {@code garboard keyring} commands, which manage a running member's keyring or a local key file. */
 @Command(name = "keyring", description = "Inspect and rotate the keys for encryption at rest.")
 final class KeyringCommand {
 
@@ -96,7 +96,7 @@ final class KeyringCommand {
         return new LocalKeyFile(path, new SecureRandom(), InstantSource.system());
     }
 
-    /** The responses to rotations are released texts, so this works with members of every version. */
+    /** Extracts a value from a rotation's text response, whose wording is the same in every release. */
     private static String field(String response, String pattern) throws IOException {
         Matcher matcher = Pattern.compile(pattern, Pattern.DOTALL).matcher(response);
         if (!matcher.find()) {

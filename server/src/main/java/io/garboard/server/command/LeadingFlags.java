@@ -5,7 +5,7 @@ import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** Moves flags behind the command's name: etcdctl and etcdutl take them anywhere, picocli only there. */
+/** Moves flags to after the subcommand's name, as picocli requires. etcdctl and etcdutl accept them anywhere. */
 final class LeadingFlags {
     private LeadingFlags() {}
 
@@ -35,7 +35,7 @@ final class LeadingFlags {
         return moved;
     }
 
-    /** Also that of a misspelt flag: it may be a password, which "unknown command" would repeat. */
+    /** Whether {@code next} is the flag's value. Assumed for unknown flags, so that no error echoes a password. */
     private static boolean isValue(CommandLine command, String flag, String next) {
         return takesValue(command, flag)
                 || !(flag.contains("=")

@@ -3,7 +3,7 @@ package io.garboard.server.command;
 import java.util.stream.Collectors;
 import picocli.CommandLine;
 
-/** Puts picocli's help for every command into a man page. Its own generator writes AsciiDoc, which man cannot read. */
+/** Builds a man page from every command's help. picocli's own generator writes AsciiDoc, which man cannot read. */
 final class ManPage {
 
     private ManPage() {}
@@ -21,7 +21,7 @@ final class ManPage {
                     .map(ManPage::sections)
                     .collect(Collectors.joining());
         }
-        // A dot or an apostrophe at the start of a line would be a macro.
+        // Guards each line, since roff reads a leading dot or apostrophe as a macro call.
         String help = escape(command.getUsageMessage(CommandLine.Help.Ansi.OFF)).replaceAll("(?m)^", "\\\\&");
         return ".SS " + escape(command.getCommandSpec().qualifiedName()) + "\n.nf\n" + help + ".fi\n";
     }

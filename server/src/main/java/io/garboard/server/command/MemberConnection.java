@@ -21,7 +21,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** How to reach a member, by the names of etcdctl's flags. */
+/** The flags for connecting to a member, which have the same names as etcdctl's. */
 final class MemberConnection {
 
     @Spec(Spec.Target.MIXEE)
@@ -138,7 +138,7 @@ final class MemberConnection {
         return storeKeys;
     }
 
-    /** The limit for one request of a command that makes many. */
+    /** Returns the timeout for each request of a command that sends many. */
     long requestSeconds() {
         return Math.max(
                 1,
@@ -147,7 +147,7 @@ final class MemberConnection {
                         .toSeconds());
     }
 
-    /** A hung endpoint must leave time for the others. */
+    /** Limits the dial timeout to a share of the command timeout, so a hung endpoint leaves time for the others. */
     private static Duration defaultDialTimeout(Duration commandTimeout, int endpoints) {
         Duration usual = UpstreamConfig.DEFAULT_DIAL_TIMEOUT;
         if (commandTimeout.isZero() || endpoints < 2) {
@@ -206,7 +206,7 @@ final class MemberConnection {
         }
     }
 
-    /** @param urls separated by commas */
+    /** Builds the client configuration for a comma-separated list of URLs. */
     static UpstreamConfig config(String urls, Tls tls, @Nullable User user, Duration dialTimeout) throws IOException {
         try {
             return new UpstreamConfig(split(urls).stream().map(tls::endpoint).toList(), tls.files(), user, dialTimeout);
@@ -217,7 +217,7 @@ final class MemberConnection {
 
     List<String> endpoints() throws IOException {
         EtcdctlSettings settings = new EtcdctlSettings(spec);
-        // Ignoring it would silently reach another cluster.
+        // Ignoring --discovery-srv could silently connect to the wrong cluster.
         if (discoverySrv != null || (endpoints == null && settings.text("discovery-srv", null) != null)) {
             throw new IOException("--discovery-srv (ETCDCTL_DISCOVERY_SRV) is not supported; use --endpoints instead");
         }
@@ -229,7 +229,7 @@ final class MemberConnection {
         return urls;
     }
 
-    /** Drops {@code USER:PASSWORD@}, which is never sent and which errors would repeat. */
+    /** Splits a URL list, and strips {@code USER:PASSWORD@}, which is never sent but would appear in errors. */
     private static List<String> split(String urls) throws IOException {
         try {
             return CommaLists.parse(urls).stream()

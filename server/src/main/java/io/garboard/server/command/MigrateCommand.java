@@ -18,7 +18,6 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code garboard migrate}: from an etcd to Garboard and back, while it is in use. */
 @Command(
         name = "migrate",
         description = {
@@ -28,7 +27,7 @@ import picocli.CommandLine.Spec;
         })
 final class MigrateCommand implements Callable<Integer> {
 
-    /** The last line, which is not repeated. */
+    /** The last progress line that was printed, kept in order to suppress duplicates. */
     private String told = "";
 
     @Spec
@@ -141,7 +140,7 @@ final class MigrateCommand implements Callable<Integer> {
         return RemoteCluster.await(accessToNew(url));
     }
 
-    /** Members of both are in the same place as a rule, with certificates of one authority. */
+    /** Returns the target's client configuration. TLS files default to the source's, as both usually share a CA. */
     private UpstreamConfig accessToNew(String url) throws IOException {
         return access(
                 url,

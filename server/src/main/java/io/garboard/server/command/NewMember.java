@@ -16,7 +16,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** What the new member is to be; each is a flag of the server, which knows its default. */
+/** The flags that describe the member that a restore creates. Unset flags take the server's defaults. */
 final class NewMember {
     @Spec(Spec.Target.MIXEE)
     @SuppressWarnings("NullAway.Init") // picocli sets it
@@ -65,7 +65,7 @@ final class NewMember {
     private String pluginDir = "";
 
     @Option(names = "--initial-memory-map-size", hidden = true, description = "For etcd's backend: has no effect.")
-    @SuppressWarnings("UnusedVariable") // scripts for etcdutl may give it
+    @SuppressWarnings("UnusedVariable") // Accepted because etcdutl scripts may pass it.
     private String initialMemoryMapSize = "";
 
     @Option(
@@ -81,12 +81,12 @@ final class NewMember {
             description = "Mark the bumped revision as compacted. Required with --bump-revision N.")
     private boolean markCompacted;
 
-    /** The number of revisions; empty for auto. */
+    /** Returns the value of {@code --bump-revision}, or empty for {@code auto}. */
     OptionalLong bump(Output output) {
         if (bumpRevision.equalsIgnoreCase("auto")) {
             return OptionalLong.empty();
         }
-        // Backup file names have room for 18 digits.
+        // The bump is limited because backup file names have room for revisions of only 18 digits.
         long revisions = Revisions.parse(bumpRevision).orElse(Long.MAX_VALUE);
         if (revisions >= 100_000_000_000_000_000L) {
             throw output.misuse(
@@ -99,7 +99,7 @@ final class NewMember {
         return OptionalLong.of(revisions);
     }
 
-    /** As the member's first start would have it. */
+    /** Returns the server configuration that the member's first start would derive from these flags. */
     ServerConfig config() throws IOException {
         if (configFile.isEmpty() && dataDir.isEmpty()) {
             throw new ParameterException(
@@ -123,12 +123,12 @@ final class NewMember {
         }
     }
 
-    /** As the user wrote it. */
+    /** Returns the data directory for messages, spelled as in {@code --data-dir} if that flag is given. */
     String dataDir() throws IOException {
         return dataDir.isEmpty() ? config().dataDir().toString() : dataDir;
     }
 
-    /** The server's variables for its backend. A flag overrides its variable, and --backend the options as well. */
+    /** Returns the backend's environment variables that no flag overrides. --backend overrides the options too. */
     private Map<String, String> backendVariables() {
         Map<String, String> variables = new HashMap<>(((Commands) spec.root().userObject()).environment);
         variables.keySet().removeIf(name -> switch (name) {

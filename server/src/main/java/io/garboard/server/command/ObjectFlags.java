@@ -15,7 +15,6 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The objects or keys that {@code history} and {@code undelete} work on. */
 final class ObjectFlags {
     static final String KEY_HELP =
             "%n--key KEY selects one key, with \\xNN for any byte. If a client certificate is used, the first --key that names"
@@ -44,18 +43,18 @@ final class ObjectFlags {
             description = "kube-apiserver's --etcd-prefix. Default: /registry.")
     private String etcdPrefix = KubernetesPrefixes.REGISTRY;
 
-    /** Needs the cluster only for the names of custom resources. */
+    /** Resolves the flags to a {@link Selection}. The cluster is needed only for resources that are not built in. */
     interface Selector {
-        /** With {@code withContents}, a namespace or definition that is named as an object includes its objects. */
+        /** Returns the selection. With {@code withContents}, a named namespace or CRD includes its objects. */
         Selection select(LiveCluster cluster, boolean withContents) throws IOException;
     }
 
-    /** Whether Kubernetes objects are named, and not keys. */
+    /** Whether the flags select Kubernetes objects rather than raw keys. */
     boolean byName() {
         return object != null || namespace != null;
     }
 
-    /** Checks the flags before anything is connected. */
+    /** Validates the flags and returns their selector, without connecting to the cluster. */
     Selector selector(List<String> keys, Output output) {
         int given = keys.size() + (prefix == null ? 0 : 1) + (object == null && namespace == null ? 0 : 1);
         if (given != 1 || keys.contains("")) {

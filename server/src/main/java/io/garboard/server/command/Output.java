@@ -52,20 +52,20 @@ final class Output {
         return JsonNodeFactory.instance.objectNode();
     }
 
-    /** Prints whichever of the two was asked for. */
+    /** Prints {@code fields} with {@code -w json}, and otherwise {@code line}. */
     void result(String line, ObjectNode fields) {
         line(line);
         json(fields);
     }
 
-    /** Prints nothing with {@code -w json}. */
+    /** Prints a line of text, unless the format is {@code -w json}. */
     void line(String line) {
         if (!isJson()) {
             print(line);
         }
     }
 
-    /** Prints only with {@code -w json}. */
+    /** Prints the object if the format is {@code -w json}, and otherwise nothing. */
     void json(ObjectNode fields) {
         if (isJson()) {
             print(fields.toString());
@@ -79,12 +79,12 @@ final class Output {
         }
     }
 
-    /** An error in the arguments, which is shown with the usage of this very command. */
+    /** Returns a usage error that is attributed to the current subcommand. */
     ParameterException misuse(String text) {
         return new ParameterException(spec.commandLine(), text);
     }
 
-    /** For tables, which escape their cells themselves. */
+    /** Returns the raw output, for callers such as tables that escape control characters themselves. */
     PrintWriter out() {
         return spec.commandLine().getOut();
     }
@@ -101,7 +101,7 @@ final class Output {
         T run() throws IOException;
     }
 
-    /** Shows the elapsed time of a step whose size is unknown. */
+    /** Runs a step of unknown size, and shows the elapsed time meanwhile. */
     <T> T await(Step<T> step) throws IOException {
         Progress progress = progress("");
         try (progress) {

@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** Prints the plan of {@code undelete}, and its result. */
 record PlanReport(Output output, Selection selection, PastState past, Alternatives alternatives) {
 
     private static final int CHOICES_SHOWN = 20;
@@ -61,7 +60,7 @@ record PlanReport(Output output, Selection selection, PastState past, Alternativ
         }
     }
 
-    /** Names the keys that did not go as planned. */
+    /** Prints the keys whose outcome differs from the plan, and then the totals. */
     void result(List<Step> plan, List<Step> done) {
         for (int i = 0; i < plan.size(); i++) {
             if (done.get(i).action() != plan.get(i).action()) {
@@ -93,7 +92,7 @@ record PlanReport(Output output, Selection selection, PastState past, Alternativ
         return action.name().toLowerCase(Locale.ROOT);
     }
 
-    /** One object on one line, printed in pieces: there may be many keys. */
+    /** Prints the plan as one line of JSON. The output is streamed, because there may be many keys. */
     void json(List<Step> steps, boolean dryRun) {
         if (!output.isJson()) {
             return;

@@ -42,7 +42,6 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code garboard preflight}: whether the etcd on this node can be imported, while it still serves. */
 @Command(
         name = "preflight",
         description = {
@@ -88,7 +87,7 @@ final class PreflightCommand implements Callable<Integer> {
     private @Nullable ServerConfig config;
     private List<Member> members = List.of();
 
-    /** Of the largest member, since any may be the one whose data is imported. */
+    /** The database size in use of the largest member, since any member's data may be the one imported. */
     private long dataBytes;
 
     private interface Check {
@@ -104,7 +103,7 @@ final class PreflightCommand implements Callable<Integer> {
             ImportChecks local = new ImportChecks(config);
             check("certificates", () -> local.certificates(Instant.now()));
             check("data directory", local::dataDirectory);
-            // Otherwise the check of the members has failed.
+            // The data size is unknown if the "members" check could not get etcd's status.
             if (dataBytes > 0) {
                 check("disk space", () -> local.diskSpace(dataBytes, members.size()));
                 check("quota", () -> local.quota(dataBytes));
@@ -162,7 +161,7 @@ final class PreflightCommand implements Callable<Integer> {
         }
     }
 
-    /** Each member is asked at its own client URL. The import waits for every voter. */
+    /** Checks every voter at its own client URL, since the import waits for all of them. */
     private String members() throws IOException {
         MemberListResponse.Builder list = MemberListResponse.newBuilder();
         StatusResponse own;
@@ -194,7 +193,7 @@ final class PreflightCommand implements Callable<Integer> {
         return "every voter answers";
     }
 
-    /** Empty if it answers, and has no alarm. */
+    /** Returns why the member would block the import, such as an alarm or no response, or else an empty string. */
     private String fault(Member member) {
         String id = Long.toHexString(member.getID());
         String name = member.getName().isEmpty() ? id : member.getName();

@@ -27,7 +27,7 @@ final class Progress implements AutoCloseable {
         this.isTerminal = isTerminal;
     }
 
-    /** By a timer, since checksums, fsync and a stalled server report no bytes. */
+    /** Starts reporting from a timer, since no bytes are counted during checksums, fsync or a server stall. */
     static Progress start(PrintWriter err, String what) {
         Progress progress = new Progress(err, what, isTerminal());
         long seconds = progress.isTerminal ? 1 : 5;
@@ -52,12 +52,12 @@ final class Progress implements AutoCloseable {
         leftBytes = bytes;
     }
 
-    /** What to show while no bytes are left. */
+    /** Sets the text that is shown when there is no count of remaining bytes. */
     synchronized void stage(String text) {
         stage = text;
     }
 
-    /** Prints other output without running into the progress line. */
+    /** Clears the progress line and runs {@code printing}, so that the two outputs do not mix. */
     synchronized void between(Runnable printing) {
         if (shown && isTerminal) {
             err.print("\r\033[K");
@@ -80,7 +80,7 @@ final class Progress implements AutoCloseable {
         shown = true;
     }
 
-    /** How long it takes is known once some of it is done. */
+    /** Formats the progress line. It includes an estimate of the remaining time once some bytes are done. */
     static String text(String what, long leftBytes, long doneBytes, long nanos) {
         String left = Math.max(0, leftBytes) / 1_000_000 + " MB " + what;
         if (doneBytes <= 0) {

@@ -4,7 +4,7 @@ import io.garboard.config.Revisions;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Reads a command's revision as the server reads its settings. */
+/** Parses a revision argument with the same syntax as the server's settings. */
 final class RevisionConverter implements ITypeConverter<Long> {
     @Override
     public Long convert(String text) {

@@ -11,8 +11,8 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
 /**
- * {@code garboard server}, {@code garboard proxy} or {@code etcd}, as picocli shows it. It is read without picocli, by Go's rules: the library's
- * classes are of a kind that no class archive takes, and would make a start a quarter of a second longer.
+ * Renders the help of {@code garboard server}, {@code garboard proxy} and {@code etcd}. Their flags are parsed by Go's
+ * rules without picocli, whose classes cannot be put into a CDS archive and would add 250 ms to each start.
  */
 public final class ServerHelp {
 
@@ -20,7 +20,6 @@ public final class ServerHelp {
 
     private ServerHelp() {}
 
-    /** The few lines that follow an error. */
     public static String usage(String program) {
         if (isProxy(program)) {
             return """
@@ -39,7 +38,7 @@ public final class ServerHelp {
                 """.formatted(program);
     }
 
-    /** Prints every flag in its section, with what becomes of it here. */
+    /** Prints all flags by section, and marks those that Garboard ignores or rejects. */
     public static void print(String program, PrintStream out) {
         new CommandLine(spec(program)).usage(out);
     }

@@ -17,9 +17,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/**
- * {@code garboard snapshot …}: saves a member's state, and makes a member of it again. Flags and output are etcdutl's.
- */
+/** The {@code garboard snapshot} commands, which save, inspect and restore. Flags and output match etcdutl's. */
 @Command(name = "snapshot", description = "Save, inspect and restore snapshots.", subcommands = ExportCommand.class)
 final class SnapshotCommand {
 
@@ -82,7 +80,7 @@ final class SnapshotCommand {
         };
     }
 
-    /** As etcdutl has it: heads in the middle, numbers on the right. */
+    /** Formats a one-row table as etcdutl does, with centered headers and right-aligned values. */
     private static String table(List<String> heads, List<String> cells) {
         StringBuilder top = new StringBuilder();
         StringBuilder head = new StringBuilder();
@@ -110,7 +108,7 @@ final class SnapshotCommand {
                 "└" + line.replace('┼', '┴') + "┘");
     }
 
-    /** In units of a thousand, with one decimal place below ten; rounded twice, as etcdutl's library does. */
+    /** Formats a size in SI units, with one decimal place below ten. Rounds twice, to match etcdutl's output. */
     static String size(long bytes) {
         String[] units = {"B", "kB", "MB", "GB", "TB"};
         double number = bytes;

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Where {@code history} and {@code undelete} read what the cluster has compacted. Closes what it opens. */
+/** The flags that name backups or a snapshot for {@code history} and {@code undelete}. Closes what it opens. */
 final class SourceFlags implements AutoCloseable {
     @Mixin
     @SuppressWarnings("NullAway.Init") // picocli sets it
@@ -69,7 +69,7 @@ final class SourceFlags implements AutoCloseable {
         return new Spool(tempDir, Runtime.getRuntime().maxMemory());
     }
 
-    /** Revisions of a snapshot or a chosen timeline need not be those of the live cluster, so its history is not used. */
+    /** Opens the sources. A snapshot or chosen lineage excludes the live history, whose revisions may not match. */
     Sources open(LiveCluster cluster, Selection selection, boolean withProxyValues, Output output, Progress progress) {
         SavedValues decryption = new SavedValues(encryptionConfig, pluginDir, withProxyValues);
         values = decryption;
@@ -104,7 +104,7 @@ final class SourceFlags implements AutoCloseable {
         List<BackupHistory> all = backups.candidates(opened, Catalog.read(opened));
         List<BackupHistory> fitting = all;
         if (!backups.choosesHistory()) {
-            // After the listing, so that no backup of this cluster is ahead of it.
+            // Reads the live revision after listing the store, so that no backup of this cluster is ahead of it.
             ResponseHeader live = cluster.header(selection.someKey());
             fitting = all.stream()
                     .filter(history -> history.last().history().clusterId() == live.getClusterId()

@@ -20,7 +20,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code garboard space}: what fills the store. */
 @Command(
         name = "space",
         description = "Show storage usage by resource and namespace, and the largest and most written objects.")

@@ -24,7 +24,7 @@ import java.util.concurrent.Future;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code garboard status}: asks every endpoint, each of which asks its peers. */
+/** {@code garboard status}: queries every endpoint, each of which queries its peers. */
 @Command(
         name = "status",
         description = {
@@ -80,7 +80,7 @@ final class StatusCommand implements Callable<Integer> {
 
     private static OverviewResponse ask(MemberClient client) throws IOException, InterruptedException {
         try (client) {
-            // Both at once, so that a frozen member costs one timeout.
+            // Queries a waiting member's HTTP endpoint in parallel with gRPC, so a frozen member costs one timeout.
             Future<byte[]> waiting = client.get(WaitingListeners.OVERVIEW);
             try {
                 return overview(client);
@@ -112,7 +112,7 @@ final class StatusCommand implements Callable<Integer> {
             try {
                 client.call(method, whole -> answer.clear().mergeFrom(whole));
             } catch (IOException e) {
-                // The outage prevents the login, and is the answer.
+                // Keeps the partial overview, which describes the outage that also prevents the login.
             }
         }
         return answer.build();

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Whom {@code garboard status} asks, and what it concludes from their responses. */
+/** Queries the members for {@code garboard status}, and combines their responses into a report. */
 public record StatusQuery(Transport transport, InstantSource clock) {
 
     /** The overviews that have arrived, and the errors by URL. */
@@ -44,7 +44,7 @@ public record StatusQuery(Transport transport, InstantSource clock) {
                     + ". If that is intended, ask them one at a time. Otherwise the cluster has split. "
                     + ProblemCode.CLUSTER_SPLIT.of("").nextStep() + " See docs/" + ProblemCode.CLUSTER_SPLIT.runbook());
         }
-        // Before the others are asked, whose loopback URLs may lead to a copy on this machine.
+        // Checks for a split before querying more members, whose loopback URLs may lead to a copy on this machine.
         Optional<Finding> split = Splits.among(answers, clock.instant());
         answers.addAll(askUnreached(Overviews.combine(answers), endpoints, clusters));
         OverviewResponse.Builder overview = Overviews.combine(answers).toBuilder();
@@ -63,7 +63,7 @@ public record StatusQuery(Transport transport, InstantSource clock) {
         return new StatusReport(overview.build(), asked.failures, clock.instant());
     }
 
-    /** A member that its peers cannot reach may wait or be cut off. It needs no login then, so it is sent no password. */
+    /** Directly queries the members that their peers cannot reach. These need no login, so no password is sent. */
     private List<OverviewResponse> askUnreached(OverviewResponse known, List<String> asked, List<String> clusters)
             throws IOException, InterruptedException {
         List<MemberOverview> missing = known.getMembersList().stream()
@@ -74,7 +74,7 @@ public record StatusQuery(Transport transport, InstantSource clock) {
                 .filter(url ->
                         !url.isEmpty() && !asked.contains(url) && !asked.contains(url.replaceFirst("^https?://", "")))
                 .toList();
-        // A sidecar advertises a loopback URL, which may lead to another store here.
+        // Drops unrelated responses: a sidecar's loopback URL may lead to another cluster on this machine.
         return transport.ask(urls, false).overviews.stream()
                 .filter(answer -> answer.getPartial()
                         ? missing.stream().anyMatch(member -> member.getName()

@@ -13,17 +13,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/**
- * The output of {@code garboard status}.
- *
- * @param failures the errors of the endpoints that gave no overview
- */
+/** The output of {@code garboard status}. {@code failures} maps each endpoint that failed to its error. */
 public record StatusReport(OverviewResponse overview, Map<String, String> failures, Instant now) {
     private static final int WARNING = 3;
     private static final int URGENT = 4;
     private static final Pattern LOCAL = Pattern.compile("unixs?:|(https?://)?(127\\.|localhost:|\\[::1])");
 
-    /** A member that has only just failed is not on the list yet. */
+    /** Returns the exit code. Roles count too, since a member that has just failed is not a listed problem yet. */
     public int exitCode() {
         boolean lacksVoter =
                 overview.getFactsList().stream().anyMatch(fact -> fact.getName().equals("majority"));
@@ -36,7 +32,7 @@ public record StatusReport(OverviewResponse overview, Map<String, String> failur
         return overview.getFindingsCount() > 0 || has(Role.UNREACHABLE) || !failures.isEmpty() ? WARNING : 0;
     }
 
-    /** Where the log is, if an endpoint on this machine has not answered. */
+    /** Returns a hint on where to find the member's log, if an endpoint on this machine has not responded. */
     static Optional<String> whereToLook(Map<String, String> failures) {
         return failures.keySet().stream().anyMatch(url -> LOCAL.matcher(url).lookingAt())
                 ? Optional.of(
@@ -88,7 +84,7 @@ public record StatusReport(OverviewResponse overview, Map<String, String> failur
     }
 
     private void print(Finding problem, Output output) {
-        // An earlier release gives only the texts.
+        // Members of earlier releases report problems without a code.
         boolean coded = !problem.getCode().isEmpty();
         output.line("");
         output.line(severity(problem).toUpperCase(Locale.ROOT)

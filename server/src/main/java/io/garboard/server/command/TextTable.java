@@ -6,14 +6,14 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
 
-/** Rows in columns that are as wide as need be: texts to the left, numbers to the right. Confined to one thread. */
+/** Formats rows in columns of fitting width, with text left-aligned and numbers right-aligned. Not thread-safe. */
 final class TextTable {
 
     private static final String[] UNITS = {"B", "KiB", "MiB", "GiB", "TiB"};
 
     private final List<Object[]> rows = new ArrayList<>();
 
-    /** A row's first cells are texts; what is no {@link String} goes to the right. */
+    /** Adds a row. A column is left-aligned if its last cell is a {@link String}, and otherwise right-aligned. */
     TextTable add(Object... cells) {
         rows.add(Stream.of(cells)
                 .map(cell -> cell instanceof String text ? Printable.escape(text) : cell)
@@ -42,7 +42,6 @@ final class TextTable {
         return text.toString();
     }
 
-    /** A number as it is to be shown. */
     record Figure(String format, double value) {
 
         @Override
@@ -51,7 +50,7 @@ final class TextTable {
         }
     }
 
-    /** With its unit: {@code 1.4 MiB}. */
+    /** Returns a byte count with a binary unit, such as {@code 1.4 MiB}. */
     static Figure bytes(long bytes) {
         double value = bytes;
         int unit = 0;

@@ -15,7 +15,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code garboard top}: who reads and writes what now. */
 @Command(name = "top", description = "Show a member's live request rates by resource, namespace and client.")
 final class TopCommand implements Callable<Integer> {
 
@@ -44,7 +43,7 @@ final class TopCommand implements Callable<Integer> {
         PrintWriter out = output.out();
         boolean repeats = !once && !output.isJson() && Boolean.getBoolean("garboard.terminal");
         try (MemberClient client = member.open()) {
-            // The first question begins the counting.
+            // The member starts to count traffic when it receives the first request.
             TrafficResponse traffic = ask(client);
             do {
                 do {

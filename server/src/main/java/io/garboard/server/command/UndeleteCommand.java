@@ -22,7 +22,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code garboard undelete}. */
 @Command(
         name = "undelete",
         description = "Bring deleted objects or keys back into the live cluster.",
@@ -110,8 +109,7 @@ final class UndeleteCommand implements Callable<Integer> {
                     try {
                         past = Cascade.add(cluster, selection, past, spool);
                     } catch (IOException e) {
-                        // The dependents are out of reach for good then, which must not keep the objects themselves
-                        // from coming back.
+                        // If the dependents are compacted or access is denied, the objects are restored without them.
                         if (!LiveCluster.is(EtcdError.PERMISSION_DENIED, e)
                                 && past.oldestSearched() <= past.revision()) {
                             throw new IOException(

@@ -19,7 +19,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** Plans, asks and writes. It holds the past state, so it can try again after the cluster has compacted that. */
+/** Plans, confirms and writes an undelete. It holds the past state, so it can retry even after a compaction. */
 final class UndeleteRun {
 
     private static final Duration COLLECTOR_PAUSE = Duration.ofSeconds(2);
@@ -54,7 +54,7 @@ final class UndeleteRun {
                 || blocked(plan) > 0
                 || !report.alternatives().of(plan).isEmpty();
         if (mayRunAgain && isOnlyCopy()) {
-            // Saving overwrites, so the name must not be that of an earlier mistake's only copy.
+            // The name includes the revision, so that saving cannot overwrite the snapshot of an earlier accident.
             String file = "undelete-" + past.revision() + ".db";
             output.warn(
                     "kube-apiserver compacts the history every five minutes, and without backups that removes the only copy. Before you"
@@ -85,7 +85,10 @@ final class UndeleteRun {
         }
     }
 
-    /** What has been written is the cluster's again, and may change or be deleted. Both plans have the same keys. */
+    /**
+     * Returns the new steps of the keys that were blocked. Restored keys are not retried, since clients may have
+     * changed or deleted them. Both plans must have the same keys.
+     */
     private static List<Step> onlyBlocked(List<Step> earlier, List<Step> plan) {
         return IntStream.range(0, plan.size())
                 .filter(i -> earlier.get(i).action() == Step.Action.BLOCKED)

@@ -19,7 +19,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The flags on how users show who they are.
+ * Reads the flags that configure user authentication.
  *
  * <p>Source: etcd's {@code server/auth/options.go}.
  */
@@ -45,7 +45,7 @@ final class AuthFlags {
                 flags.bool("client-cert-auth"));
     }
 
-    /** Null for simple ones. */
+    /** Parses {@code --auth-token}. Returns null for the token type {@code simple}. */
     private static @Nullable SignedTokens tokens(String given, List<String> warnings) throws ConfigException {
         List<String> parts;
         try {
@@ -68,7 +68,7 @@ final class AuthFlags {
                 throw new ConfigException("--auth-token: \"" + part + "\" is not one option=value, or given twice");
             }
         }
-        // As in etcd, an empty value is none.
+        // As in etcd, an option with an empty value counts as unset.
         options.values().removeIf(String::isEmpty);
         for (String option : options.keySet()) {
             if (!OPTIONS.contains(option)) {

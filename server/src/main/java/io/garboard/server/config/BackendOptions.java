@@ -12,13 +12,13 @@ import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The {@code --backend-option} items, {@code [BACKEND:]KEY[@file]=VALUE}. No message quotes a value. */
+/** The parsed {@code --backend-option} items, {@code [BACKEND:]KEY[@file]=VALUE}. Errors never quote a value. */
 public final class BackendOptions {
 
     private static final Pattern ITEM =
             Pattern.compile("(?s)(?:(?<backend>[a-z][a-z0-9-]*):)?(?<key>[^=]+?)(?<file>@file)?=(?<value>.*)");
 
-    /** {@code backend} is empty unless the item names one. */
+    /** An option's name. {@code backend} is empty if the option has no {@code BACKEND:} prefix. */
     private record Name(String backend, String key) {}
 
     private final Map<Name, String> values = new LinkedHashMap<>();
@@ -53,12 +53,12 @@ public final class BackendOptions {
         }
     }
 
-    /** The options that name no backend. */
+    /** Returns the options that have no {@code BACKEND:} prefix. */
     public Map<String, String> plain() {
         return named("");
     }
 
-    /** The options that name this backend. */
+    /** Returns the options that are prefixed with the given backend's name. */
     public Map<String, String> named(String backend) {
         Map<String, String> options = new HashMap<>();
         values.forEach((name, value) -> {
@@ -69,7 +69,7 @@ public final class BackendOptions {
         return options;
     }
 
-    /** The backends that options name. */
+    /** Returns the backend names that occur as option prefixes. */
     public List<String> backends() {
         return values.keySet().stream()
                 .map(Name::backend)
@@ -78,7 +78,7 @@ public final class BackendOptions {
                 .toList();
     }
 
-    /** Hides the values that were read from files. */
+    /** Masks the option values in {@code message} that were read from files, since they may be secrets. */
     public String redact(String message) {
         String text = message;
         for (String secret : secrets) {

@@ -5,7 +5,7 @@ import io.garboard.server.flags.FlagValues;
 import java.time.Duration;
 import java.util.List;
 
-/** Reads flags whose type allows more than they do, and refuses what is out of bounds by the flag's name. */
+/** Reads flags that accept only part of their type's range, and rejects other values. */
 final class BoundedFlags {
 
     private BoundedFlags() {}
@@ -18,7 +18,7 @@ final class BoundedFlags {
         return (int) given;
     }
 
-    /** A number from 0 up; {@code ifZero} in place of 0. */
+    /** Returns the flag's value, which must not be negative, or {@code ifZero} if it is 0. */
     static int numberOr(FlagValues flags, String name, int ifZero) throws ConfigException {
         int given = number(flags, name, 0, Integer.MAX_VALUE);
         return given == 0 ? ifZero : given;
@@ -32,13 +32,13 @@ final class BoundedFlags {
         return given;
     }
 
-    /** A duration that is not negative; {@code ifZero} in place of 0. */
+    /** Returns the flag's duration, which must not be negative, or {@code ifZero} if it is 0. */
     static Duration durationOr(FlagValues flags, String name, Duration ifZero) throws ConfigException {
         Duration given = notNegative(flags, name);
         return given.isZero() ? ifZero : given;
     }
 
-    /** Refuses a host name other than localhost: a listener binds to addresses, not to whatever a name means today. */
+    /** Returns the flag's listen URLs. Rejects host names other than localhost, since their addresses can change. */
     static List<ListenUrl> listeners(FlagValues flags, String name) throws ConfigException {
         List<ListenUrl> urls = flags.urls(name);
         for (ListenUrl url : urls) {

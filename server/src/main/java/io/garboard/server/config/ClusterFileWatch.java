@@ -10,7 +10,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Follows {@code --cluster-file}. A file that is missing or invalid leaves the last goal in force. One thread at a time. */
+/**
+ * Reloads {@code --cluster-file} when it changes. If the file is missing or invalid, the last valid {@link ClusterGoal}
+ * stays in effect. Not thread-safe.
+ */
 public final class ClusterFileWatch implements Supplier<ClusterGoal> {
 
     private static final Logger LOG = LoggerFactory.getLogger(ClusterFileWatch.class);
@@ -38,7 +41,7 @@ public final class ClusterFileWatch implements Supplier<ClusterGoal> {
         } catch (IOException e) {
             seen = new byte[0];
         }
-        // Twice the same: half a file can be a valid, shorter list.
+        // Parse only after two identical reads: a half-written file can be a valid, shorter member list.
         if (Arrays.equals(seen, before) && !Arrays.equals(seen, parsed)) {
             parsed = seen;
             reload();
@@ -62,7 +65,7 @@ public final class ClusterFileWatch implements Supplier<ClusterGoal> {
         }
     }
 
-    /** Any thread. */
+    /** Returns why the cluster file is ignored, or an empty string if it is valid. Thread-safe. */
     String error() {
         return error;
     }

@@ -2,7 +2,7 @@ package io.garboard.server.config;
 
 import java.io.Serial;
 
-/** The configuration cannot be used. The message is a sentence for the operator; where etcd has a text, it is etcd's. */
+/** Signals an invalid configuration. The message is for the operator, and is etcd's text where etcd has one. */
 public final class ConfigException extends Exception {
 
     @Serial
@@ -16,7 +16,7 @@ public final class ConfigException extends Exception {
         super(message, cause);
     }
 
-    /** Never null, unlike what the supertype says. */
+    /** Returns the message, which is never null. */
     @Override
     public String getMessage() {
         return String.valueOf(super.getMessage());

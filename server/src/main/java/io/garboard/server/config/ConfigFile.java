@@ -24,9 +24,9 @@ import org.snakeyaml.engine.v2.nodes.NodeTuple;
 import org.snakeyaml.engine.v2.nodes.SequenceNode;
 
 /**
- * Reads etcd's configuration file. A key is a flag's name; TLS, sockets and discovery have sections of their own. A
- * duration may be Go's text, or nanoseconds as etcd writes them. A list may be a YAML list or comma-separated text. As in
- * etcd an unknown key stops nothing; here it is warned of.
+ * Reads etcd's configuration file. A key is a flag's name; TLS, sockets and discovery have their own sections. A
+ * duration is in Go's syntax, or in nanoseconds as etcd writes it. A list is a YAML list or comma-separated text. As in
+ * etcd, an unknown key is normally not an error, but here it causes a warning.
  */
 final class ConfigFile {
 
@@ -39,12 +39,12 @@ final class ConfigFile {
         this.warnings = warnings;
     }
 
-    /** Reads {@code file}; adds to {@code warnings} what it does not know. */
+    /** Reads {@code file}, and adds a message to {@code warnings} for each unknown or obsolete key. */
     static FlagValues read(Path file, List<String> warnings) throws ConfigException {
         return read(file, warnings, true);
     }
 
-    /** The same for a file that holds only some keys, and says nothing of the data directory. */
+    /** Reads a partial configuration, such as a cluster file. Skips the check of the data directory. */
     static FlagValues readPart(Path file, List<String> warnings) throws ConfigException {
         return read(file, warnings, false);
     }
@@ -86,7 +86,10 @@ final class ConfigFile {
         }
     }
 
-    /** 682fa369 ignores merge keys and other cases. If one of them now names the data directory, the member would start empty. */
+    /**
+     * Rejects a file in which release 682fa369 read a different data directory that may hold data, since the member
+     * would start empty. That release ignores YAML merge keys, and keys that are not in lower case.
+     */
     static void refuseMovedData(YamlDocument document, FlagValues flags, Path workingDirectory) throws ConfigException {
         if (!document.literal("data-dir").isEmpty()) {
             return;
@@ -109,7 +112,7 @@ final class ConfigFile {
         for (NodeTuple field : fields(content, name)) {
             String key = YamlDocument.key(field);
             String path = name + "." + key;
-            // Without its misspelt time, a restore would go to the newest state.
+            // Reject unknown keys here: ignoring a misspelt time key would restore the newest state.
             if (!section.containsKey(lower(key))
                     && Set.of("restore", "continue-from").contains(lower(name))) {
                 throw new ConfigException(
@@ -119,7 +122,7 @@ final class ConfigFile {
         }
     }
 
-    /** As in etcd, keys match in any case, and the lower-case one wins: it comes last. */
+    /** Returns a mapping's fields with the lower-case keys last, so that they override other cases, as in etcd. */
     private List<NodeTuple> fields(Node node, String name) throws ConfigException {
         if (ConfigValues.isNull(node)) {
             return List.of();
@@ -152,15 +155,16 @@ final class ConfigFile {
                 && text.isEmpty()
                 && value instanceof SequenceNode list
                 && !list.getValue().isEmpty()) {
-            // What a template writes for an unset variable. etcd admits nobody; ignoring it would admit everybody.
+            // A template writes an empty name for an unset variable. etcd then rejects every certificate, whereas
+            // ignoring the key would accept every certificate.
             throw new ConfigException(
                     shownAs + " in " + file + " has only an empty name: give a name, or remove the key");
         }
         if (flagName.equals("restore-to-revision") && text.isEmpty()) {
-            // Unlike a missing key, it does not mean the newest backup.
+            // An empty value must count as set: only a missing key means the newest backup.
             text = "0";
         }
-        // etcd leaves the default in place for an empty text, so an example file with empty values works.
+        // As in etcd, an empty value keeps the default, so a sample file with empty values works.
         if (text.isEmpty()
                 && (successor.isPresent()
                         || type == Flag.Type.STRINGS
@@ -171,7 +175,7 @@ final class ConfigFile {
             if (successor.isPresent()) {
                 warnings.add(successor.get().set(values, text));
             } else if (flagName.equals("client-cert-allowed-cn") && value instanceof SequenceNode list) {
-                // A common name may contain a comma, and its halves must not be admitted.
+                // Do not split at commas: a common name may contain one, and its parts must not be admitted.
                 values.setItems(flag, ConfigValues.items(list));
             } else if (flagName.equals("backend-option") && value instanceof MappingNode options) {
                 values.setItems(

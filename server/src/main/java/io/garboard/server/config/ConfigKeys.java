@@ -77,7 +77,7 @@ final class ConfigKeys {
             "discovery-config",
             Map.of("endpoints", "discovery-endpoints", "token", "discovery-token"));
 
-    /** Go names that restrict access in etcd and cannot be translated, with the key to use instead. */
+    /** Go field names that restrict access in etcd but are unsupported here, mapped to the key to use instead. */
     static final Map<String, String> UNSUPPORTED = Map.of(
             "hostwhitelist", "host-whitelist",
             "listenclienturls", "listen-client-urls",

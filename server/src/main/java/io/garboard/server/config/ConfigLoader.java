@@ -25,7 +25,7 @@ public final class ConfigLoader {
 
     private ConfigLoader() {}
 
-    /** What the operator asked for. */
+    /** The action that the command line requests. */
     public enum Request {
         SERVE,
         PRINT_HELP,
@@ -33,10 +33,10 @@ public final class ConfigLoader {
     }
 
     /**
-     * The request, and the values behind it as far as they were read.
+     * The requested action and the flag values, not validated yet.
      *
-     * @param fromFile whether a configuration file gave them
-     * @param shownArguments the command line's, without what may be secret
+     * @param fromFile whether the values come from a configuration file
+     * @param shownArguments the command-line arguments, without values that may be secret
      */
     public record Parsed(
             Request request, FlagValues values, boolean fromFile, List<String> warnings, List<String> shownArguments) {
@@ -56,9 +56,9 @@ public final class ConfigLoader {
     }
 
     /**
-     * Reads the flags and, if the server is to run, the environment or the file.
+     * Reads the flags and, if the server is to run, the environment or the configuration file.
      *
-     * @throws FlagException if they cannot be understood
+     * @throws FlagException if a flag or an environment variable cannot be parsed
      */
     public static Parsed parse(List<String> arguments, Map<String, String> environment)
             throws FlagException, ConfigException {
@@ -86,7 +86,7 @@ public final class ConfigLoader {
         return new Parsed(Request.SERVE, values, !file.isEmpty(), List.copyOf(warnings), line.shown());
     }
 
-    /** Names only: a value may be secret. */
+    /** Returns a warning that names the ignored flags and variables. Omits their values, which may be secret. */
     private static List<String> ignoredBesideFile(FlagValues flags, Map<String, String> environment) {
         List<String> ignored = new ArrayList<>();
         for (Flag flag : ServerFlags.all()) {
@@ -107,7 +107,7 @@ public final class ConfigLoader {
     }
 
     /**
-     * Checks the values, and each against the others.
+     * Validates a member's flag values, individually and in combination.
      *
      * @throws ConfigException with etcd's text where etcd has one
      */
@@ -141,12 +141,12 @@ public final class ConfigLoader {
                     LoggingConfig.of(flags),
                     warnings);
         } catch (IllegalArgumentException e) {
-            // The records of core and proxy check themselves, and say which flag is wrong.
+            // The configuration records validate their own arguments, and their messages name the invalid flag.
             throw new ConfigException(String.valueOf(e.getMessage()), e);
         }
     }
 
-    /** The same for {@code garboard proxy}. */
+    /** Validates the flag values of {@code garboard proxy}, and rejects flags that apply only to a member. */
     public static UpstreamProxyConfig validateProxy(Parsed parsed) throws ConfigException {
         FlagValues flags = parsed.values();
         List<String> warnings = new ArrayList<>(parsed.warnings());
@@ -182,7 +182,7 @@ public final class ConfigLoader {
 
     private static void checkAdvertisedClientUrls(FlagValues flags, boolean fromFile) throws ConfigException {
         List<ListenUrl> urls = flags.urls("advertise-client-urls");
-        // etcd asks for it on the command line only; in a file the default stands.
+        // etcd requires --advertise-client-urls only on the command line; with a file, the default applies.
         boolean missing =
                 !fromFile && flags.isExplicit("listen-client-urls") && !flags.isExplicit("advertise-client-urls");
         if (missing || urls.isEmpty()) {
@@ -208,7 +208,7 @@ public final class ConfigLoader {
         return defaultDataDir(Path.of(""), name);
     }
 
-    /** With etcd's flags and none for the directory, the member would start empty beside etcd's data. */
+    /** Returns {@code NAME.garboard}. Fails if the member would start empty beside data in {@code NAME.etcd}. */
     static Path defaultDataDir(Path workingDirectory, String name) throws ConfigException {
         Path own = workingDirectory.resolve(name + ".garboard");
         Path etcd = workingDirectory.resolve(name + ".etcd");
@@ -219,7 +219,7 @@ public final class ConfigLoader {
         return own;
     }
 
-    /** Also true for a directory that cannot be entered, such as another user's. */
+    /** Returns whether the directory contains {@code member}, or cannot be searched, such as another user's. */
     static boolean mayHoldData(Path dataDir) {
         return Files.isDirectory(dataDir) && !Files.notExists(dataDir.resolve("member"));
     }

@@ -26,7 +26,7 @@ final class ConfigValues {
                 || (value instanceof ScalarNode scalar && scalar.isPlain() && OTHER_NULLS.contains(scalar.getValue()));
     }
 
-    /** Empty if the flag keeps its default. */
+    /** Returns the value in command-line syntax, or an empty string if the flag keeps its default. */
     static String text(String flag, Flag.Type type, Node value) {
         String text = text(value);
         String number = asNumber(value, text);
@@ -68,7 +68,7 @@ final class ConfigValues {
         };
     }
 
-    /** As etcd and released versions read it: a name or token of 1.10 is 1.1, and ids are computed from that. */
+    /** Normalizes a YAML float, as etcd and earlier releases do: ids are computed from 1.1 for a token of 1.10. */
     private static String asNumber(Node value, String text) {
         return value.getTag().equals(Tag.FLOAT) && text.matches("-?\\d+(\\.\\d*)?([eE][-+]?\\d+)?")
                 ? Double.toString(Double.parseDouble(text))
@@ -85,7 +85,10 @@ final class ConfigValues {
         return list.getValue().stream().map(ConfigValues::text).toList();
     }
 
-    /** Released versions take {@code ~} as text, and an upgraded member must still find its data. */
+    /**
+     * Returns whether the value locates or identifies the member's data. Such a value is read as earlier releases read
+     * it ({@code ~} is text, and 1.10 is 1.1), so that an upgraded member still finds its data.
+     */
     private static boolean identifiesData(String flag, String text) {
         return switch (flag) {
             case "name", "initial-cluster-token" -> true;
@@ -94,7 +97,10 @@ final class ConfigValues {
         };
     }
 
-    /** The member must match its {@code name}. Released versions recorded an id of 12e45678 as Infinity, and it must not act again. */
+    /**
+     * Returns whether a restore or continue-from value is normalized as a float. The member must match the normalized
+     * {@code name}. Earlier releases recorded the id 12e45678 as Infinity, and that operation must not run again.
+     */
     private static boolean identifiesDecision(String flag, String number) {
         return flag.equals("continue-from-member")
                 || ((flag.equals("restore-id") || flag.equals("continue-from-id")) && number.endsWith("Infinity"));
@@ -105,7 +111,7 @@ final class ConfigValues {
         return number.matches("-?[\\d.]+") ? number + "ns" : duration;
     }
 
-    /** What to append to a parse error. */
+    /** Returns a hint at the type's syntax, to append to a parse error. */
     static String expected(Flag.Type type) {
         return switch (type) {
             case BOOL -> " (expected: true or false)";

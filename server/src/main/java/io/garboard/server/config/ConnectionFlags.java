@@ -7,10 +7,10 @@ import io.garboard.server.flags.FlagValues;
 import java.lang.management.ManagementFactory;
 import java.util.List;
 
-/** What clients' connections may take: as the flags say, or else what the process has beyond its own needs. */
+/** Reads the limits for client connections. Defaults derive from the process's memory and open-file limits. */
 final class ConnectionFlags {
 
-    /** The engine's and the log's, other members', metrics', and some for what comes unexpectedly. */
+    /** File descriptors reserved for the backend, the WAL, peer and metrics connections, and a safety margin. */
     private static final long OWN_FILES = 320;
 
     private static final int CONNECTIONS_MIN = 32;
@@ -18,7 +18,8 @@ final class ConnectionFlags {
     private static final int DEFAULT_CONNECTION_BYTES = 64 << 20;
 
     /**
-     * One part. The others are for answers that are being put together, which nobody has counted yet, and for the pools.
+     * By default, connection buffers get one of this many parts of direct memory. The rest is for the buffer pools, and
+     * for responses that are still being built and do not count against the limit yet.
      */
     private static final int DIRECT_MEMORY_PARTS = 6;
 
@@ -50,12 +51,12 @@ final class ConnectionFlags {
                 connections, timeoutMillis, oneBytes, allBytes, flags.number("max-connections") != 0);
     }
 
-    /** Three fifths of the heap, at what a connection with mutual TLS and a watch takes. */
+    /** Returns how many connections fit in three fifths of the heap, at 20 KiB each (mutual TLS and one watch). */
     private static int connectionsByHeap() {
         return (int) Math.min(Integer.MAX_VALUE, HeapShare.usableBytes() / 5 * 3 / (20 << 10));
     }
 
-    /** Where the system does not say how many files may be open, it is not them that end. */
+    /** Returns how many connections the open-file limit allows, or the maximum if that limit is unknown. */
     private static int connectionsByFiles() {
         if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix) {
             long left = unix.getMaxFileDescriptorCount() - OWN_FILES;

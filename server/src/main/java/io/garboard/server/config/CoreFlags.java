@@ -32,18 +32,18 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * The flags that the core takes: checked when this is made, and turned into the core's own configuration once the member
- * knows who it is and where its files are.
+ * The flags for raft-core. The constructor validates them, and {@link #member} converts them to a {@link MemberConfig}
+ * once the member's identity and WAL directory are known.
  */
 public final class CoreFlags {
 
-    /** Each holds a view of the engine, and the positions of the rows that it reads. */
+    /** Limited by the heap size, since each read thread holds a backend view and the positions of its rows. */
     private static final int READ_THREADS = (int) Math.max(
             2,
             Math.min(
                     Runtime.getRuntime().availableProcessors(),
                     Runtime.getRuntime().maxMemory() / (64 << 20)));
-    /** Beside the key index, which is most of what is in the heap, and rows on their way to the engine. */
+    /** Heap allowed for read responses. The key index and the pending rows need most of the rest. */
     private static final long ANSWER_BYTES = Runtime.getRuntime().maxMemory() / 4;
 
     private static final long DEFAULT_QUOTA_BYTES = 2L << 30;
@@ -102,7 +102,6 @@ public final class CoreFlags {
         this.engineOptions = new BackendOptions(flags.strings("backend-option"));
     }
 
-    /** What the member calls itself. */
     public String name() {
         return flags.string("name");
     }
@@ -111,17 +110,16 @@ public final class CoreFlags {
         return space.kubernetes();
     }
 
-    /** For a member whose log says who the members are. */
+    /** Returns the cluster settings without initial members, for a member whose data has the membership. */
     public ClusterSettings cluster() {
         return flags.bool("force-new-cluster") ? cluster.forcedNew() : cluster;
     }
 
-    /** Whether a member that is alone goes on without what its disk has damaged. */
+    /** Returns whether a single member drops corrupt rows and continues without them. */
     public boolean dropsDamagedRows() {
         return flags.bool("drop-damaged-rows");
     }
 
-    /** Everything that the core needs to know. */
     public MemberConfig member(WalIdentity identity, ClusterSettings settings, Path walDirectory) {
         NodeConfig defaults = NodeConfig.of(identity.clusterId(), identity.memberId());
         return new MemberConfig(
@@ -159,18 +157,17 @@ public final class CoreFlags {
                 auth);
     }
 
-    /** What the engine in {@code directory} needs to know. */
     public StorageConfig storage(Path directory) {
         long capacityBytes = quotaBytes() < 0 ? SUGGESTED_MAX_QUOTA_BYTES : Math.max(quotaBytes(), DEFAULT_QUOTA_BYTES);
         return new StorageConfig(directory, Tables.ALL, capacityBytes, engineOptions.plain());
     }
 
-    /** Has a state of its own, so it is for one member. */
+    /** Returns the auto-compaction policy. It is stateful, so members must not share it. */
     public AutoCompaction compaction() {
         return compaction;
     }
 
-    /** Negative for none. */
+    /** Returns the backend quota, which is negative if the quota is disabled. */
     private long quotaBytes() {
         long given = flags.number("quota-backend-bytes");
         return given == 0 ? DEFAULT_QUOTA_BYTES : given;
@@ -205,7 +202,7 @@ public final class CoreFlags {
         }
     }
 
-    /** A bare number means hours or revisions, as the mode says; 0 means never. */
+    /** Parses the auto-compaction flags. A bare number means hours or revisions, by mode; 0 disables compaction. */
     private static AutoCompaction compaction(String mode, String retention) throws ConfigException {
         boolean byRevision =
                 switch (mode) {

@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The cluster file as {@code --leave-file} changes it: a running member stays in its cluster until it is stopped. A deployment
- * that fails halfway then removes nobody. Thread-safe.
+ * Supplies the desired cluster state from the cluster file. With {@code --leave-file}, a running member that is no
+ * longer listed leaves only when it is stopped, so a deployment that fails halfway removes no member. Thread-safe.
  */
 public final class Departure implements Supplier<ClusterGoal> {
 
@@ -60,12 +60,12 @@ public final class Departure implements Supplier<ClusterGoal> {
         }
     }
 
-    /** The member has started on its data. */
+    /** Records that the member has started with its data. */
     public synchronized void running() {
         running = true;
     }
 
-    /** The member is being stopped. Returns whether it has to leave first. */
+    /** Call when the member is being stopped. Returns whether it must leave the cluster first. */
     public synchronized boolean begin() {
         Path file = flags.leaveFile();
         if (file == null) {
@@ -73,7 +73,7 @@ public final class Departure implements Supplier<ClusterGoal> {
         }
         reload(file);
         ClusterGoal next = announced;
-        // The leave file is written first, so it is the newer of the two.
+        // Prefer the leave file: it is written before the cluster file, so its member list is never older.
         next = next == null ? clusterFile.get() : next;
         leaving = !namesThis(next);
         if (leaving) {
@@ -82,7 +82,7 @@ public final class Departure implements Supplier<ClusterGoal> {
         return leaving;
     }
 
-    /** Whether some member would leave if it were stopped. */
+    /** Returns whether the leave file omits a current member, which would leave the cluster when stopped. */
     public synchronized boolean isExpected() {
         ClusterGoal next = announced;
         return next != null && !next.members().containsAll(goal.members());
@@ -93,7 +93,7 @@ public final class Departure implements Supplier<ClusterGoal> {
         return clusterFile.error();
     }
 
-    /** Zero without a valid file. */
+    /** Returns the number of members in the leave file, or 0 if there is no valid leave file. */
     public int announcedSize() {
         ClusterGoal next = announced;
         return next == null ? 0 : next.members().size();

@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 /** Reads a file of variables by the rules of systemd's {@code EnvironmentFile}. As in a shell, a line may begin with {@code export}. */
 public final class EnvironmentFile {
 
-    /** An assignment, or any other line. Quotes and a backslash continue a value on the next line. */
+    /** Matches an assignment, or any other line. Quotes and a backslash continue a value on the next line. */
     private static final Pattern LINE = Pattern.compile(
             "\\h*(?:export\\h+)?(?<name>\\w+)\\h*=\\h*"
                     + "(?:'(?<single>[^']*)'|\"(?<double>(?:[^\"\\\\]|\\\\.)*+)\")?\\h*"

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 /** etcd 3.7's feature gates ({@code server/features}), as {@code --feature-gates} sets them. */
 public record FeatureGates(Map<Gate, Boolean> enabled) {
 
-    /** One gate: its stage decides whether AllAlpha or AllBeta sets it. */
+    /** A feature gate. Its stage determines whether AllAlpha or AllBeta sets it. */
     public enum Gate {
         StopGRPCServiceOnDefrag(Stage.ALPHA, false),
         InitialCorruptCheck(Stage.ALPHA, false),
@@ -59,9 +59,9 @@ public record FeatureGates(Map<Gate, Boolean> enabled) {
     }
 
     /**
-     * Reads {@code A=true,B=false}. A gate of its own wins over AllAlpha and AllBeta, whatever the order.
+     * Parses {@code A=true,B=false}. A gate that is named explicitly overrides AllAlpha and AllBeta, in any order.
      *
-     * @throws ConfigException with etcd's texts: unknown gate, missing or bad value; or a gate without the one it needs
+     * @throws ConfigException with etcd's text, for an unknown gate, a missing or bad value, or a missing prerequisite
      */
     public static FeatureGates parse(String text) throws ConfigException {
         Map<String, Boolean> named = new HashMap<>();

@@ -16,15 +16,15 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cluster that a member founds or joins. Whether the flags fit together is asked only of a member without a log: those
- * of one that runs stay as they were at its first start, and the cluster has moved on.
+ * The cluster that a member bootstraps or joins. The flags need to be consistent only for a member without a WAL: later
+ * they usually keep the values of the first start, while the membership changes.
  *
  * <p>Source: etcd's {@code server/config/config.go}.
  *
- * @param name by which this member finds itself among the members
+ * @param name this member's key in {@code members}
  * @param members peer URLs by name
- * @param advertisedPeerUrls where others reach this member; its identity is computed from them
- * @param existing whether the operator said that it joins a cluster
+ * @param advertisedPeerUrls where others reach this member; its id is computed from them
+ * @param existing whether {@code --initial-cluster-state} is {@code existing}
  * @param token makes the ids of two clusters with the same URLs differ
  */
 public record InitialCluster(
@@ -63,7 +63,7 @@ public record InitialCluster(
         return new InitialCluster(name, Map.of(name, advertisedPeerUrls), advertisedPeerUrls, existing, token);
     }
 
-    /** The same member with another {@code --initial-cluster}. */
+    /** Returns a copy whose members are parsed from {@code text}, in the syntax of {@code --initial-cluster}. */
     InitialCluster withMembers(String text) throws ConfigException {
         return new InitialCluster(name, parse(text), advertisedPeerUrls, existing, token);
     }
@@ -91,7 +91,7 @@ public record InitialCluster(
         return members;
     }
 
-    /** This member's peer URLs in {@code --initial-cluster}, in order. */
+    /** Returns this member's peer URLs in {@code --initial-cluster}, sorted. */
     public List<String> ownUrls() throws ConfigException {
         List<String> own = members.get(name);
         if (own == null) {
@@ -100,7 +100,7 @@ public record InitialCluster(
         return own.stream().sorted().toList();
     }
 
-    /** The other members' peer URLs, in order. */
+    /** Returns the other members' peer URLs, sorted. */
     public List<String> otherUrls() {
         return members.entrySet().stream()
                 .filter(entry -> !entry.getKey().equals(name))
@@ -109,7 +109,7 @@ public record InitialCluster(
                 .toList();
     }
 
-    /** The name of the member with these peer URLs; null if none has them. Resolves hosts only if no spelling matches. */
+    /** Returns the name of the member with these peer URLs, or null. Resolves hosts only if no URL text matches. */
     public @Nullable String nameOf(List<String> urls) {
         return find(listed -> Set.copyOf(listed).equals(Set.copyOf(urls)))
                 .or(() -> find(listed -> difference(listed, urls, "").isEmpty()
@@ -124,7 +124,7 @@ public record InitialCluster(
                 .findFirst();
     }
 
-    /** For a member that founds a cluster, alone or with others. */
+    /** Validates the flags of a member that bootstraps a cluster, alone or with others. */
     public void checkFounding() throws ConfigException {
         List<String> own = ownUrls();
         String notAdvertised = difference(own, advertisedPeerUrls, name + "=");
@@ -140,7 +140,7 @@ public record InitialCluster(
         checkJoining();
     }
 
-    /** For a member that joins a cluster. */
+    /** Validates the flags of a joining member: it must be listed, and no peer URL may occur twice. */
     public void checkJoining() throws ConfigException {
         var unused = ownUrls();
         Set<String> seen = new HashSet<>();

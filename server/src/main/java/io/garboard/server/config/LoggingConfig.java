@@ -9,13 +9,12 @@ import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 
 /**
- * Where log lines go and what they look like.
+ * The log's level, format and outputs.
  *
- * @param level etcd's names: debug, info, warn, error, panic, fatal
- * @param format of a line
+ * @param level etcd's names: debug, info, warn, error, dpanic, panic, fatal
  * @param outputs stderr, stdout, or paths; at least one
- * @param sampled whether lines that are alike are left out after the first ones
- * @param rotation how the one file among the outputs is rotated; null for not at all
+ * @param sampled whether repeated similar lines are dropped after the first ones
+ * @param rotation how the one file among the outputs is rotated; null for no rotation
  */
 public record LoggingConfig(
         String level,
@@ -27,20 +26,19 @@ public record LoggingConfig(
     private static final List<String> LEVELS = List.of("debug", "info", "warn", "error", "dpanic", "panic", "fatal");
     private static final String DEFAULT = "default";
 
-    /** What a line looks like. */
     public enum Format {
         JSON,
         CONSOLE
     }
 
     /**
-     * When a log file is replaced and what becomes of the old ones.
+     * The rotation and retention of log files.
      *
-     * @param maxSizeMegabytes a file is replaced before it grows larger than this
+     * @param maxSizeMegabytes a file is rotated before it grows larger than this
      * @param maxAgeDays older files are deleted; 0 for never
-     * @param maxBackups more old files than this are deleted, oldest first; 0 for no limit
-     * @param localTime whether the names of old files have the time of the system's zone; else UTC
-     * @param compress whether old files are compressed with gzip
+     * @param maxBackups how many rotated files are kept; 0 for no limit
+     * @param localTime whether the names of rotated files use the system's time zone instead of UTC
+     * @param compress whether rotated files are compressed with gzip
      */
     public record Rotation(int maxSizeMegabytes, int maxAgeDays, int maxBackups, boolean localTime, boolean compress) {}
 
@@ -113,7 +111,7 @@ public record LoggingConfig(
     private static Map<?, ?> parseJson(String text) throws ConfigException {
         Object document;
         try {
-            // JSON is a part of YAML.
+            // JSON is a subset of YAML, so the YAML parser reads it.
             document = new Load(LoadSettings.builder().build()).loadFromString(text);
         } catch (YamlEngineException e) {
             throw new ConfigException("improperly formatted log rotation config: " + e.getMessage(), e);
@@ -127,7 +125,7 @@ public record LoggingConfig(
         throw new ConfigException("invalid log rotation config: expected a mapping of keys to values");
     }
 
-    /** 0 if it is missing. */
+    /** Returns the non-negative integer under {@code key}, or 0 if the key is missing. */
     private static int number(Map<?, ?> json, String key) throws ConfigException {
         Object value = json.get(key);
         if (value == null) {

@@ -18,11 +18,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * What a static Pod's manifest gives its etcd, as a process on the node sees it.
+ * The settings of the etcd container in a static Pod's manifest, with paths translated for a process on the node.
  *
- * @param arguments with each path in a hostPath volume replaced by the node's
- * @param memoryLimitBytes 0 for none
- * @param mounts the node's paths by the container's
+ * @param arguments etcd's arguments, with each path in a hostPath volume replaced by the path on the node
+ * @param memoryLimitBytes 0 for no limit
+ * @param mounts maps paths in the container to paths on the node
  */
 public record PodManifest(
         List<String> arguments,
@@ -75,7 +75,7 @@ public record PodManifest(
         return new PodManifest(arguments, environment, 0, new TreeMap<>());
     }
 
-    /** Parses the settings. The paths inside a config file are the container's too. */
+    /** Parses and validates the settings. Paths inside a config file are also translated to the node's paths. */
     public ServerConfig config() throws ConfigException, FlagException {
         ConfigLoader.Parsed parsed = ConfigLoader.parse(arguments, environment);
         FlagValues values =
@@ -92,7 +92,7 @@ public record PodManifest(
                 parsed.request(), values, parsed.fromFile(), warnings, parsed.shownArguments()));
     }
 
-    /** The node's paths by the container's. */
+    /** Maps the container's mount paths of hostPath volumes to the paths on the node. */
     private static NavigableMap<String, String> mounts(YamlSection spec, YamlSection container) throws IOException {
         NavigableMap<String, String> mounts = new TreeMap<>();
         for (YamlSection volume : spec.sections("volumes")) {
@@ -109,7 +109,7 @@ public record PodManifest(
     }
 
     private static String onNode(String value, NavigableMap<String, String> mounts) {
-        // The longest of the prefixes comes first.
+        // In descending order, the longest matching mount path comes first.
         return mounts.descendingMap().entrySet().stream()
                 .filter(mount -> (value + "/").startsWith(mount.getKey() + "/"))
                 .findFirst()

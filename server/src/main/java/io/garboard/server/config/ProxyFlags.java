@@ -20,12 +20,12 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The flags that the proxy takes, as its own configuration: of the API, and of the network between members. */
+/** Converts flags to the configuration of the {@code proxy} module: the client API and the peer network. */
 public final class ProxyFlags {
 
     static final Versions VERSIONS = new Versions(EtcdVersion.SERVER, EtcdVersion.CLUSTER, EtcdVersion.CLUSTER);
     private static final int MAX_INT_FLAG = Integer.MAX_VALUE - (1 << 20);
-    /** Connections are probed once a second, so less would cut them without need. */
+    /** Minimum read timeout. Peers are probed once a second, so a shorter one would close healthy connections. */
     private static final long SILENCE_MILLIS_MIN = 2_000;
 
     private final TlsFlags tls;
@@ -47,7 +47,7 @@ public final class ProxyFlags {
                 PeerConfig.Timing.DEFAULT.withProbes(PeerConfig.Timing.DEFAULT.probeMillis(), silenceMillis(flags));
     }
 
-    /** Makes what {@code --auto-tls} asks for, unless it is there. The data directory has to be this process's own. */
+    /** Generates the certificates for {@code --auto-tls}, unless they exist. Lock the data directory first. */
     public void generateCertificates() throws IOException {
         tls.generateCertificates();
     }
@@ -68,12 +68,12 @@ public final class ProxyFlags {
                 api.reusePort());
     }
 
-    /** Null if no file is given. */
+    /** Returns the TLS configuration for peers, or null if none is configured. */
     public @Nullable PeerTlsConfig peerTls() {
         return peerTls;
     }
 
-    /** @param tls of the listeners; null for none */
+    /** @param tls the TLS configuration of the client listeners, or null for none */
     static ProxyConfig.Builder api(
             FlagValues flags, List<String> shownArguments, @Nullable TlsConfig tls, List<String> warnings)
             throws ConfigException {

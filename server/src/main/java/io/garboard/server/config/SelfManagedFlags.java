@@ -48,7 +48,7 @@ public final class SelfManagedFlags {
         this.first = read();
     }
 
-    /** Null without {@code --self-managed}. */
+    /** Validates the flags of a self-managed member. Returns null without {@code --self-managed}. */
     static @Nullable SelfManagedFlags of(FlagValues flags, InitialCluster own, @Nullable PeerTlsConfig tls)
             throws ConfigException {
         boolean fromFile = !flags.isDefault("cluster-file");
@@ -68,7 +68,7 @@ public final class SelfManagedFlags {
                     + " --continue-from-id and --continue-from-member");
         }
         if (flags.bool(EXTERNAL)) {
-            // Each member would carry a setting out by itself.
+            // Given as a flag, a restore or continue-from setting would be carried out by each member separately.
             String other = setting != null ? setting : firstGiven(flags, List.of("leave-file"));
             if (other != null) {
                 throw new ConfigException("--" + other + " cannot be used with --" + EXTERNAL
@@ -88,7 +88,7 @@ public final class SelfManagedFlags {
                 .orElse(null);
     }
 
-    /** As of the start. */
+    /** Returns the desired cluster state as it was read at startup. */
     public ClusterGoal first() {
         return first;
     }
@@ -97,7 +97,7 @@ public final class SelfManagedFlags {
         return flags.path("cluster-file");
     }
 
-    /** Reads the cluster file again, if there is one. */
+    /** Returns the desired cluster state, reading the cluster file again if there is one. */
     public ClusterGoal read() throws ConfigException {
         Path file = file();
         if (flags.bool(EXTERNAL)) {
@@ -138,7 +138,7 @@ public final class SelfManagedFlags {
         return own.name();
     }
 
-    /** Whether the cluster file has a setting that is ignored because its values are empty. Any thread. */
+    /** Returns whether the cluster file has a setting that is ignored because its values are empty. Thread-safe. */
     public boolean hasEmptySetting() {
         return emptySetting;
     }
@@ -209,7 +209,10 @@ public final class SelfManagedFlags {
                 continueFrom);
     }
 
-    /** A script with unset variables writes such a setting. Earlier releases accept it, so it is no error. */
+    /**
+     * Warns of a restore or continue-from setting with empty values, which a script with unset variables writes. It is
+     * not an error, because earlier releases accept it.
+     */
     private void warnOfEmpty(FlagValues values, boolean restores, boolean continues) {
         List<String> empty = SETTINGS.stream()
                 .filter(name -> values.isExplicit(name) && !(name.startsWith("restore") ? restores : continues))
@@ -234,7 +237,7 @@ public final class SelfManagedFlags {
         }
         String to = values.string("restore-to").strip();
         long revision = values.number("restore-to-revision");
-        // What a script passes for an unset variable must not become the newest state.
+        // An empty target, as a script passes for an unset variable, must not restore the newest state.
         if (to.isEmpty()
                 && revision == 0
                 && (values.isExplicit("restore-to") || values.isExplicit("restore-to-revision"))) {
@@ -254,7 +257,7 @@ public final class SelfManagedFlags {
                 values.string("restore-timeline").strip());
     }
 
-    /** @param members null if only the cluster knows them */
+    /** @param members peer URLs by member name, or null if the configuration does not list the members */
     private static ClusterGoal.@Nullable ContinueFrom continueFrom(
             FlagValues values, @Nullable Map<String, List<String>> members) throws ConfigException {
         String member = values.string("continue-from-member").strip();
@@ -269,7 +272,7 @@ public final class SelfManagedFlags {
         return new ClusterGoal.ContinueFrom(id(values, "continue-from-id"), member);
     }
 
-    /** It becomes part of a file name. */
+    /** Returns the id in flag {@code name}. Its characters are restricted because it becomes part of a file name. */
     private static String id(FlagValues values, String name) throws ConfigException {
         String id = values.string(name).strip();
         if (!id.matches("[A-Za-z0-9_-]{1,63}")) {

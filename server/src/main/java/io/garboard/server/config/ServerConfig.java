@@ -7,18 +7,18 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything one member needs to know, validated.
+ * The complete, validated configuration of a member.
  *
- * @param dataDir where everything is kept; need not exist yet
- * @param walDir where the log is kept if not in the data directory
- * @param backend the name of the storage engine's provider
- * @param backendNamed whether the operator chose it; otherwise existing data keeps its backend
- * @param pluginDir where further providers are looked for
+ * @param dataDir the data directory, which need not exist yet
+ * @param walDir the WAL directory; null to keep the WAL in the data directory
+ * @param backend the name of the backend's provider
+ * @param backendNamed whether the operator chose the backend; otherwise existing data keeps its backend
+ * @param pluginDir the directory that is searched for plug-ins
  * @param selfManaged null without {@code --self-managed}
  * @param initialCorruptCheck whether the data is compared with the other members' before clients are served
  * @param encryptionConfig the file that says what is encrypted and how; null for none
  * @param backupConfig the file that says where backups are kept; null for none
- * @param warnings sentences for the log: flags that change nothing, variables that were not recognized
+ * @param warnings messages to log, such as about flags without effect and unknown variables
  */
 public record ServerConfig(
         Path dataDir,
@@ -41,9 +41,9 @@ public record ServerConfig(
     }
 
     /**
-     * The flags that decide how the member starts.
+     * Returns the flags that decide how the member starts.
      *
-     * @param installed the names of all backends, of which {@code found} is the one that {@link #backend} means
+     * @param installed the names of all installed backends; {@link #backend} resolves to {@code found}
      */
     public StartFlags startFlags(String found, Set<String> installed) {
         return new StartFlags(

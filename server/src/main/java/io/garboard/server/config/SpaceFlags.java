@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 /** The flags for the quota's reserve, prefix quotas and automatic defragmentation. */
 final class SpaceFlags {
 
-    /** Every put is compared with each. */
+    /** The number of prefixes is limited because the key of every put is compared with each of them. */
     private static final int PREFIXES_MAX = 256;
 
     private static final Pattern SIZE = Pattern.compile("([0-9]{1,18}(?:\\.[0-9]{1,9})?) ?(?:([KMGT])(I?))?B?");
@@ -44,11 +44,11 @@ final class SpaceFlags {
     }
 
     static KubernetesPrefixes kubernetes(FlagValues flags) throws ConfigException {
-        // Naming one more control plane must not take the protection from the default one.
+        // Always include /registry: adding another control plane's prefix must not leave the default one unprotected.
         return KubernetesPrefixes.of(limited(flags, "kubernetes-prefix")).and(KubernetesPrefixes.REGISTRY);
     }
 
-    /** Sorted, so that members which list them in another order agree. */
+    /** Parses {@code --prefix-quota}, sorted by prefix so that members agree whatever the order of their flags. */
     private static PrefixQuotas prefixQuotas(List<String> given) throws ConfigException {
         Map<String, Long> limits = new TreeMap<>();
         for (String quota : given) {
@@ -70,7 +70,7 @@ final class SpaceFlags {
         return quotas.build();
     }
 
-    /** As Kubernetes reads quantities: M and MB are decimal, Mi and MiB binary. */
+    /** Converts a size to bytes. As in Kubernetes' quantities, M and MB are decimal, and Mi and MiB are binary. */
     private static long bytes(Matcher size) {
         int power = size.group(2) == null ? 0 : 1 + "KMGT".indexOf(size.group(2));
         return (long) (Double.parseDouble(size.group(1)) * Math.pow("I".equals(size.group(3)) ? 1024 : 1000, power));

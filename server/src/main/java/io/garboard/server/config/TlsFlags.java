@@ -16,7 +16,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The flags about TLS, towards clients and, with {@code --peer-} before most names, between members. */
+/** Reads the TLS flags for client and peer connections. */
 final class TlsFlags {
 
     private static final Set<String> WILDCARDS = Set.of("", "0.0.0.0", "::");
@@ -26,7 +26,7 @@ final class TlsFlags {
     private final List<String> warnings;
     private final List<GeneratedCertificate> generated = new ArrayList<>();
 
-    /** Whom TLS is spoken with, and what the flags about it begin with. */
+    /** The kind of connection, client or peer, with the prefix of its TLS flags. */
     private enum Side {
         CLIENT("client", ""),
         PEER("peer", "peer-");
@@ -44,7 +44,7 @@ final class TlsFlags {
         }
     }
 
-    /** What {@code --auto-tls} and {@code --peer-auto-tls} ask for. */
+    /** A self-signed certificate to generate for {@code --auto-tls} or {@code --peer-auto-tls}. */
     private record GeneratedCertificate(Path directory, List<String> hosts, int validityYears) {}
 
     TlsFlags(FlagValues flags, Path dataDir, List<String> warnings) {
@@ -53,7 +53,7 @@ final class TlsFlags {
         this.warnings = warnings;
     }
 
-    /** Makes the certificates that are not there yet. The data directory has to be this process's own. */
+    /** Generates the self-signed certificates that do not exist yet. Lock the data directory first. */
     void generateCertificates() throws IOException {
         for (GeneratedCertificate certificate : generated) {
             var unused = SelfSigned.findOrCreate(
@@ -61,7 +61,7 @@ final class TlsFlags {
         }
     }
 
-    /** Null if there is no certificate to show. */
+    /** Returns the TLS configuration of the client listeners, or null if there is no server certificate. */
     @Nullable
     TlsConfig clients() throws ConfigException {
         AllowedNames allowed = new AllowedNames(
@@ -81,9 +81,9 @@ final class TlsFlags {
     }
 
     /**
-     * Null if no file is given: then members are reached without TLS, or trusted if the JVM trusts who signed for them.
+     * Returns the peer TLS configuration, or null if none is set. The JVM's trust store then verifies https peers.
      *
-     * @throws ConfigException also if a listener needs a certificate that is not there
+     * @throws ConfigException if the flags are invalid, or a TLS listener has no certificate
      */
     @Nullable
     PeerTlsConfig peers() throws ConfigException {
@@ -97,7 +97,7 @@ final class TlsFlags {
         }
         refusePublicAuthorities(Side.PEER, own, "listen-peer-urls");
         warnOfPlainListeners(Side.PEER, own, "listen-peer-urls");
-        // A member cannot verify what another one signed for itself.
+        // A member cannot verify another member's self-signed certificate.
         boolean isGenerated =
                 flags.bool("peer-auto-tls") && flags.string("peer-cert-file").isEmpty();
         PeerTlsConfig tls = new PeerTlsConfig(
@@ -111,7 +111,7 @@ final class TlsFlags {
         return isAnythingGiven(tls) ? tls : null;
     }
 
-    /** Whether there is anything to show to other members, or to judge them by. */
+    /** Returns whether a certificate to present to peers, or any setting to verify them, is configured. */
     private static boolean isAnythingGiven(PeerTlsConfig tls) {
         return tls.server().hasCertificate()
                 || tls.server().trustedCaFile() != null
@@ -140,10 +140,9 @@ final class TlsFlags {
     }
 
     /**
-     * Certificate and key: those that are given, or those that will be generated.
+     * Returns the configured certificate and key, or with auto TLS the files that will be generated.
      *
-     * @param urlFlags whose hosts a generated certificate names: all that somebody may have called, as far as the flags
-     *     tell
+     * @param urlFlags the URL flags whose hosts become the subject alternative names of a generated certificate
      */
     private TlsConfig certificate(Side side, String... urlFlags) throws ConfigException {
         TlsConfig given = TlsConfig.of(
@@ -168,7 +167,7 @@ final class TlsFlags {
         return SelfSigned.in(fixtures);
     }
 
-    /** Etcd judges clients by the system's authorities if none is named, and those sign for anybody. */
+    /** Requires a CA file for mutual TLS. etcd falls back to the system's public CAs, which sign for anyone. */
     private void refusePublicAuthorities(Side side, TlsConfig tls, String... urlFlags) throws ConfigException {
         boolean speaksTls = Stream.of(urlFlags)
                 .flatMap(flag -> flags.urls(flag).stream())

@@ -13,14 +13,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything {@code garboard proxy} needs to know, validated.
+ * The complete, validated configuration of {@code garboard proxy}.
  *
- * @param name of this proxy, for people: no two of one upstream should have the same
- * @param api what it listens on, apart from the versions that it shows: those are the upstream's
- * @param successor the cluster that takes the upstream's place one day, or has done so; null for none
- * @param pluginDir where further providers are looked for
+ * @param name the proxy's display name, which should be unique among the proxies of one upstream
+ * @param api the listeners' configuration; the versions in it are replaced by the upstream's
+ * @param successor the migration target, which will replace or has replaced the upstream; null for none
+ * @param pluginDir the directory that is searched for plug-ins
  * @param encryptionConfig the file that says what is encrypted and how; null for none
- * @param warnings sentences for the log
+ * @param warnings messages to log
  */
 public record UpstreamProxyConfig(
         String name,
@@ -42,7 +42,7 @@ public record UpstreamProxyConfig(
         if (flags.urls("upstream").isEmpty()) {
             throw new ConfigException("--upstream must name the etcd to serve, as in https://10.0.0.1:2379");
         }
-        // Nothing is generated: there is no directory to keep it in.
+        // The proxy has no data directory, so it generates no self-signed certificate.
         TlsConfig tls = new TlsFlags(flags, Path.of(""), warnings).clients();
         return new UpstreamProxyConfig(
                 flags.string("name"),
@@ -58,7 +58,7 @@ public record UpstreamProxyConfig(
                 warnings);
     }
 
-    /** @param shown whose flags name the certificate that is shown to it */
+    /** @param shown the prefix of the flags that name the client certificate and key for this cluster */
     private static UpstreamConfig cluster(FlagValues flags, String name, String shown) throws ConfigException {
         Path authorities = flags.path(name + "-cacert");
         TlsConfig tls = TlsConfig.ofClient(

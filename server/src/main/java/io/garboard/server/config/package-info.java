@@ -1,6 +1,6 @@
 /**
- * What the flags mean: the one way from command line, environment and file ({@link io.garboard.server.config.ConfigLoader})
- * to the configuration that the core and the proxy take.
+ * Interprets the flags. {@link io.garboard.server.config.ConfigLoader} converts the command line, the environment and
+ * the configuration file into the configuration of the {@code raft-core} and {@code proxy} modules.
  */
 @NullMarked
 package io.garboard.server.config;

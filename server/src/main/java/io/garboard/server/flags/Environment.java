@@ -11,21 +11,21 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Reads the variables that stand for flags. The rules are those of etcd's {@code pkg/flags}: an empty variable does not
- * count, one that is set beside its flag is fatal, one that starts with the prefix and means nothing is warned of.
+ * Reads flags from environment variables, by the rules of etcd's {@code pkg/flags}: an empty variable sets nothing,
+ * setting both a flag and its variable is an error, and an unknown variable with the prefix causes a warning.
  */
 public final class Environment {
 
     private static final String ETCD_PREFIX = "ETCD_";
     private static final String OWN_PREFIX = "GARBOARD_";
 
-    /** Read by the launcher or by etcd's own start, and no flag's. */
+    /** Known variables that set no flag: the launcher script or etcd's startup code reads them. */
     private static final Set<String> NOT_FLAGS =
             Set.of("ETCD_UNSUPPORTED_ARCH", "GARBOARD_JAVA_OPTS", "GARBOARD_JAVA_HOME", "GARBOARD_CACHE_DIR");
 
     private Environment() {}
 
-    /** The variables that set a flag. Where there are two, the deprecated {@code ETCD_} one sorts first, so it wins. */
+    /** Returns the variables that set a flag. If there are two, the deprecated {@code ETCD_} one takes precedence. */
     public static List<String> variablesOf(Flag flag) {
         return ServerFlags.OWN.contains(flag.name())
                 ? List.of(flag.variable(ETCD_PREFIX), flag.environmentVariable())
@@ -33,9 +33,9 @@ public final class Environment {
     }
 
     /**
-     * Sets every flag that {@code builder} does not have yet and a variable gives.
+     * Sets flags in {@code builder} from environment variables, and fails if one conflicts with the command line.
      *
-     * @return warnings: variables that were not recognized
+     * @return warnings about unrecognized, ignored and obsolete variables
      */
     public static List<String> apply(Map<String, String> environment, FlagValues.Builder builder) throws FlagException {
         Map<String, Flag> byVariable = new HashMap<>();
@@ -46,7 +46,7 @@ public final class Environment {
         for (Map.Entry<String, String> entry : new TreeMap<>(environment).entrySet()) {
             applyOne(entry.getKey(), entry.getValue(), byVariable, builder, warnings);
         }
-        // Last, so that an old name and its successor beside each other are noticed, whatever their order.
+        // Apply obsolete names last, so that a conflict with the new name is detected in any sort order.
         for (Map.Entry<String, String> entry : new TreeMap<>(environment).entrySet()) {
             Optional<Successor> successor = successor(entry.getKey());
             if (successor.isPresent() && !entry.getValue().isEmpty()) {
@@ -79,7 +79,7 @@ public final class Environment {
             if (!variable.startsWith(OWN_PREFIX) || !ServerFlags.OWN.contains(flag.name())) {
                 throw shadowed(variable);
             }
-            // Released versions start with both.
+            // Only warn, because earlier releases start when both are set.
             warnings.add(variable + " is ignored, because --" + flag.name() + " or " + flag.variable(ETCD_PREFIX)
                     + " is set");
         } else if (!value.isEmpty()) {
@@ -93,7 +93,7 @@ public final class Environment {
                 + " (either unset environment variable or disable flag)");
     }
 
-    /** Sets what takes the place of an old name. Feature gates add up, and are compared when all are known. */
+    /** Sets the flag that replaces an obsolete variable. Feature gates accumulate, and are validated later. */
     private static String setSuccessor(Successor successor, String variable, String value, FlagValues.Builder builder)
             throws FlagException {
         if (successor.before().isEmpty() && builder.isExplicit(successor.flag().name())) {

@@ -9,10 +9,9 @@ import java.util.Locale;
 /**
  * One flag of {@code garboard server}.
  *
- * @param defaultText what holds if it is not given, in the flag's own notation
- * @param help one sentence without the default
- * @param reason why it does not do here what it does in etcd: one clause, shown to the operator and in the help text; empty
- *     if it does
+ * @param defaultText the default value, in command-line syntax
+ * @param help the help text, without the default
+ * @param reason one clause on why the flag is ignored or rejected, for messages and help; empty if it is supported
  */
 public record Flag(
         String name, Type type, String defaultText, Section section, String help, Effect effect, String reason) {
@@ -37,7 +36,6 @@ public record Flag(
             this.title = title;
         }
 
-        /** The heading in the help text. */
         public String title() {
             return title;
         }
@@ -45,15 +43,15 @@ public record Flag(
 
     /** How an explicitly set flag is treated. */
     public enum Effect {
-        /** Does what its help text says. */
+        /** The flag works as its help text describes. */
         SUPPORTED,
-        /** Accepted so that manifests written for etcd keep working; a warning says why it changes nothing. */
+        /** The flag is ignored with a warning, so that manifests written for etcd keep working. */
         NONE,
-        /** A value other than the default stops the start: running without what it asks for would be a trap. */
+        /** A non-default value fails the start, because running without the requested feature would be unsafe. */
         REJECTED
     }
 
-    /** How the text of a flag is read, and what {@link FlagValues} then holds. */
+    /** A flag's syntax, and the Java type of its value in {@link FlagValues}. */
     public enum Type {
         /** A {@link String}, taken as it is. */
         STRING,
@@ -76,7 +74,7 @@ public record Flag(
         /** Like STRINGS, and each further use of the flag adds to the list. */
         REPEATED;
 
-        /** Reads {@code text}; the exception's message is the reason alone, without the flag's name. */
+        /** Parses {@code text}. An exception's message has only the reason, without the flag's name. */
         Object parse(String text) throws FlagException {
             return switch (this) {
                 case STRING -> text;
@@ -118,7 +116,6 @@ public record Flag(
         return new Flag(name, type, defaultText, section, help, newEffect, newReason);
     }
 
-    /** The default, read. */
     public Object defaultValue() {
         try {
             return type.parse(defaultText);
@@ -127,7 +124,7 @@ public record Flag(
         }
     }
 
-    /** The environment variable that sets it: ETCD_ for etcd's flags, GARBOARD_ for our own. */
+    /** Returns the flag's environment variable, prefixed ETCD_ for etcd's flags and GARBOARD_ for Garboard's own. */
     public String environmentVariable() {
         boolean ours = section == Section.GARBOARD || section == Section.UPSTREAM || ServerFlags.OWN.contains(name);
         return variable(ours ? "GARBOARD_" : "ETCD_");

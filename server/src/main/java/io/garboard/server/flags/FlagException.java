@@ -2,7 +2,7 @@ package io.garboard.server.flags;
 
 import java.io.Serial;
 
-/** The command line or the environment cannot be understood. The message is a sentence for the operator. */
+/** Signals that the command line or the environment cannot be parsed. The message is for the operator. */
 public final class FlagException extends Exception {
 
     @Serial
@@ -12,7 +12,7 @@ public final class FlagException extends Exception {
         super(message);
     }
 
-    /** Never null, unlike what the supertype says. */
+    /** Returns the message, which is never null. */
     @Override
     public String getMessage() {
         return String.valueOf(super.getMessage());

@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** What every flag is set to: by its default or by the operator. Immutable. */
+/** The value of every flag, whether set explicitly or by default. Immutable. */
 public final class FlagValues {
 
     private final Map<String, Object> values;
@@ -21,12 +21,12 @@ public final class FlagValues {
         this.values = Map.copyOf(values);
     }
 
-    /** Whether the operator set it, to whatever value. */
+    /** Returns whether the operator set the flag, even if to its default value. */
     public boolean isExplicit(String name) {
         return values.containsKey(ServerFlags.get(name).name());
     }
 
-    /** Whether it holds what it would hold if nobody had set it. */
+    /** Returns whether the flag has its default value, even if it was set explicitly. */
     public boolean isDefault(String name) {
         return value(name).equals(ServerFlags.get(name).defaultValue());
     }
@@ -35,7 +35,7 @@ public final class FlagValues {
         return (String) value(name);
     }
 
-    /** Null if the text is empty. */
+    /** Returns the flag's value as a path, or null if the value is empty. */
     public @Nullable Path path(String name) {
         String text = string(name);
         return text.isEmpty() ? null : Path.of(text);
@@ -61,7 +61,7 @@ public final class FlagValues {
         return ((List<?>) value(name)).stream().map(String.class::cast).toList();
     }
 
-    /** A copy in which each text that was given, such as a path, is mapped. */
+    /** Returns a copy with {@code mapping} applied to each explicitly set string value, such as a path. */
     public FlagValues mapTexts(UnaryOperator<String> mapping) {
         Map<String, Object> mapped = new HashMap<>(values);
         mapped.replaceAll((name, value) -> value instanceof String text ? mapping.apply(text) : value);
@@ -79,9 +79,9 @@ public final class FlagValues {
         private final Map<String, Object> values = new HashMap<>();
 
         /**
-         * Sets a flag from text; the last one wins, save for a repeated flag, where they add up.
+         * Parses and sets a flag's value. The last value wins, except that the values of a repeatable flag accumulate.
          *
-         * @throws FlagException with the reason alone: the caller says where the text was
+         * @throws FlagException with only the reason; the caller adds where the text came from
          */
         public Builder set(Flag flag, String text) throws FlagException {
             Object value = flag.name().equals("backend-option")

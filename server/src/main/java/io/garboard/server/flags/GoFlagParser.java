@@ -6,12 +6,12 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Reads arguments as Go's package {@code flag} does: one or two dashes, {@code -name value} or {@code -name=value}, a
- * boolean without a value is true, and the first argument that is no flag ends it.
+ * Parses arguments as Go's package {@code flag} does: one or two dashes, {@code -name value} or {@code -name=value},
+ * and a boolean without a value is true. As in etcd, an argument that is not a flag is an error.
  */
 public final class GoFlagParser {
 
-    /** As Go writes what it leaves out of a URL. */
+    /** Replaces secret values. Go uses the same text for the password in a redacted URL. */
     private static final String HIDDEN = "xxxxx";
 
     private final FlagValues.Builder values = new FlagValues.Builder();
@@ -22,16 +22,16 @@ public final class GoFlagParser {
     private GoFlagParser() {}
 
     /**
-     * What the arguments say.
+     * The parsed command line.
      *
-     * @param values still open, for the environment to add to
-     * @param helpAsked whether -h or --help is among them; the rest is then not looked at
-     * @param warnings sentences about flags that were taken but do nothing
-     * @param shown the arguments for everybody to see: without the values that may be secret
+     * @param values the flag values, as a builder so that environment variables can be added
+     * @param helpAsked whether -h or --help was given; later arguments are then not parsed
+     * @param warnings messages about obsolete flags that were accepted
+     * @param shown the arguments for display, with possibly secret values masked
      */
     public record Result(FlagValues.Builder values, boolean helpAsked, List<String> warnings, List<String> shown) {}
 
-    /** Reads {@code arguments}; the message of the exception is Go's, with a guess of what was meant. */
+    /** Parses {@code arguments}. Error messages are Go's, with a suggestion added for a mistyped flag. */
     public static Result parse(List<String> arguments) throws FlagException {
         GoFlagParser parser = new GoFlagParser();
         int next = 0;

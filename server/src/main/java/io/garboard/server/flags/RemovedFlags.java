@@ -4,13 +4,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Flags of older releases of etcd: what takes their place, or what to say to who still sets one. */
+/** Flags of older etcd releases, with their replacements or the message for an operator who still sets one. */
 public final class RemovedFlags {
 
     private static final String EXPERIMENTAL = "experimental-";
     private static final String NO_V2 = "etcd's v2 API is not served";
 
-    /** etcd 3.7 still takes these and does nothing; so do we, with a warning. */
+    /** Flags that etcd 3.7 still accepts and ignores. Garboard ignores them with a warning. */
     private static final Set<String> IGNORED = Set.of(
             "cluster-active-size",
             "cluster-remove-delay",
@@ -55,7 +55,7 @@ public final class RemovedFlags {
         return IGNORED.contains(name);
     }
 
-    /** Why {@code name} is not a flag any more and what to use; empty if it never was one. */
+    /** Returns why flag {@code name} was removed or what to use instead; empty if no reason is known. */
     public static Optional<String> reason(String name) {
         if (REASONS.containsKey(name)) {
             return Optional.of(REASONS.get(name));
@@ -65,10 +65,7 @@ public final class RemovedFlags {
                 : Optional.empty();
     }
 
-    /**
-     * What an experimental flag of etcd 3.5 or 3.6 sets now; empty if it is none, or has no successor. kubeadm writes such
-     * flags.
-     */
+    /** Returns the replacement for an experimental flag of etcd 3.5 or 3.6, if any. kubeadm writes such flags. */
     public static Optional<Successor> successor(String name) {
         if (GATES.containsKey(name)) {
             return Optional.of(new Successor(name, ServerFlags.get("feature-gates"), GATES.get(name) + "="));
@@ -80,9 +77,9 @@ public final class RemovedFlags {
     }
 
     /**
-     * What takes the place of a flag.
+     * The flag that replaces a removed flag.
      *
-     * @param before what its value has to begin with there: the name of a feature gate, or nothing
+     * @param before the text to prepend to the value: {@code GATE=} for a feature gate, otherwise empty
      */
     public record Successor(String oldName, Flag flag, String before) {
 
@@ -90,7 +87,7 @@ public final class RemovedFlags {
             return !before.isEmpty() || flag.isBoolean();
         }
 
-        /** Sets the successor to what was meant for the old flag; returns a warning that says so. */
+        /** Sets the new flag from the removed flag's value, and returns a warning that names the replacement. */
         public String set(FlagValues.Builder values, String text) throws FlagException {
             values.set(flag, before + text);
             return "--" + oldName + " was removed in etcd 3.7 and is treated as --" + flag.name() + "=" + before + text;

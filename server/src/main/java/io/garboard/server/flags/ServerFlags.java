@@ -21,8 +21,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * All flags of {@code garboard server}, in the order of the help text. Names and defaults are those of etcd's {@code
- * server/embed/config.go}, but for the first section.
+ * All flags of {@code garboard server} and {@code garboard proxy}, in the order of the help text. The names and
+ * defaults of etcd's flags come from its {@code server/embed/config.go}.
  */
 public final class ServerFlags {
 
@@ -30,7 +30,7 @@ public final class ServerFlags {
     private static final String NO_CLIENT = "the server opens no connection to itself that would need it";
     private static final String NO_TRACING = "this version sends no traces";
 
-    /** An engine's options may be a password, and a token is easily taken for one. */
+    /** Flags whose values are hidden. A backend option may be a password, and a token is easily mistaken for one. */
     private static final Set<String> SECRET =
             Set.of("backend-option", "initial-cluster-token", "discovery-user", "discovery-password");
 
@@ -123,7 +123,7 @@ public final class ServerFlags {
         return Optional.ofNullable(BY_NAME.get(name));
     }
 
-    /** Those that {@code garboard proxy} takes: it has no data and no members of its own. */
+    /** Returns whether {@code garboard proxy}, which has no data and no members, accepts the flag. */
     public static boolean isForProxy(Flag flag) {
         return switch (flag.section()) {
             case GARBOARD -> !NOT_FOR_PROXY.contains(flag.name());
@@ -134,15 +134,14 @@ public final class ServerFlags {
     }
 
     /**
-     * The flag called {@code name}.
+     * Returns the flag called {@code name}.
      *
-     * @throws IllegalStateException if there is none: a mistake in the code, not of the operator
+     * @throws IllegalStateException if there is no such flag, which is a programming error
      */
     public static Flag get(String name) {
         return find(name).orElseThrow(() -> new IllegalStateException("no flag --" + name));
     }
 
-    /** Whether the values of this flag are nobody's business but the operator's. */
     static boolean isSecret(Flag flag) {
         return SECRET.contains(flag.name());
     }
@@ -155,7 +154,7 @@ public final class ServerFlags {
         return new Declared(flag);
     }
 
-    /** Lets a flag say that it does not do here what it does in etcd. */
+    /** A flag that was just declared, and can still be marked as ignored or rejected. */
     private final class Declared {
         private final Flag flag;
 

@@ -18,7 +18,7 @@ public final class Suggestions {
                         .thenComparing(Comparator.naturalOrder()));
     }
 
-    /** Edit distance in which a swap of neighbours counts as one: the commonest slip of the fingers. */
+    /** Returns the edit distance. A swap of adjacent characters, the most common typo, counts as one edit. */
     private static int distance(String left, String right) {
         int[][] cost = new int[left.length() + 1][right.length() + 1];
         for (int i = 0; i <= left.length(); i++) {

@@ -1,6 +1,6 @@
 /**
- * The flags of {@code garboard server}: each as data ({@link io.garboard.server.flags.ServerFlags}), Go's syntax, and the
- * environment variables. Knows how a flag is written and read, not what it is for: that is package {@code config}.
+ * The definitions of the server's flags ({@link io.garboard.server.flags.ServerFlags}), and their parsing from Go-style
+ * arguments and environment variables. Package {@code config} interprets the values.
  */
 @NullMarked
 package io.garboard.server.flags;

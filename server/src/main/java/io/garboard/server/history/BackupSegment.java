@@ -11,7 +11,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
-/** The history in a full backup and the change files up to the next one. */
+/** The revision history in one full backup and in the change files up to the next full backup. */
 public record BackupSegment(BackupStore store, RestorePlan span, SavedValues values, Path tempDir, Observer observer)
         implements Segment {
 
@@ -44,7 +44,7 @@ public record BackupSegment(BackupStore store, RestorePlan span, SavedValues val
         scan.end();
     }
 
-    /** A store's encryption may be all that protects its Secrets, so they are not unpacked in clear. */
+    /** Returns encrypted temporary storage, since the backup store's encryption may be all that protects Secrets. */
     private BoltSieve.Storage storage() {
         ScratchFile scratch = new ScratchFile(tempDir);
         return new BoltSieve.Storage() {

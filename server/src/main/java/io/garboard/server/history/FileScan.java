@@ -28,7 +28,7 @@ final class FileScan {
         this.listener = listener;
     }
 
-    /** @param name null for a snapshot */
+    /** @param name the backup file that is being read, or null if {@code file} is a snapshot */
     void read(SavedState file, @Nullable BackupFile name) throws IOException {
         long oldest = 0;
         if (reached == 0) {
@@ -43,7 +43,7 @@ final class FileScan {
             }
             clock.timeOf(row).ifPresent(time -> listener.time(row.getModRevision(), time));
         });
-        // Compaction may have removed the last revision's row.
+        // Prefer the revision in the file's name: compaction may have removed the last revision's row.
         last = Math.max(name == null ? last : name.revision(), oldest);
         if (name != null && last >= reached) {
             listener.time(last, name.time());
@@ -51,7 +51,7 @@ final class FileScan {
         reached = Math.max(reached, last);
     }
 
-    /** For any thread. */
+    /** Returns whether the key is selected, dates revisions, or holds the proxies' keyring. Thread-safe. */
     boolean isWanted(ByteString key) {
         return selected.test(key) || clock.range().contains(key) || key.equals(ProxyKeys.ENCRYPTION);
     }

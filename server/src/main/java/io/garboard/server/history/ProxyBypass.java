@@ -16,7 +16,7 @@ import java.io.IOException;
 public final class ProxyBypass {
     private ProxyBypass() {}
 
-    /** Fails if the endpoint is such an etcd. Returns false if the user lacks the permission to find out. */
+    /** Fails if the endpoint is an etcd behind encrypting proxies. Returns false if the user may not check that. */
     public static boolean ruleOut(LiveCluster cluster) throws IOException {
         try {
             KeyValue state = cluster.get(ProxyKeys.ENCRYPTION);
@@ -35,7 +35,7 @@ public final class ProxyBypass {
                 "proxies encrypt this cluster's values, and this endpoint is not one of them: give a proxy in --endpoints");
     }
 
-    /** The transaction changes nothing anywhere, and only a proxy rejects it as touching a reserved key. */
+    /** Detects a proxy by sending a no-op transaction on a reserved key, which only a proxy rejects for that key. */
     private static boolean isProxy(LiveCluster cluster) throws IOException {
         try {
             var unused = cluster.txn(TxnRequest.newBuilder()

@@ -40,13 +40,13 @@ public final class SavedValues implements AutoCloseable {
 
     private @Nullable ProxyDecryption proxies;
 
-    /** Keys that could not be unwrapped: each attempt may wait for a timeout. */
+    /** Error messages for data keys that failed to unwrap. Cached, since each attempt may wait for a timeout. */
     private final Map<CiphertextHeader, String> unavailable = new HashMap<>();
 
     /**
-     * Opens the key service when the first value needs it.
+     * Creates an instance that opens the key service when the first value needs it.
      *
-     * @param withProxyValues false if the target might store in clear what proxies had encrypted
+     * @param withProxyValues false if the target cluster might store unencrypted the values that proxies had encrypted
      */
     public SavedValues(@Nullable Path encryptionConfig, @Nullable Path pluginDir, boolean withProxyValues) {
         this.config = encryptionConfig;
@@ -54,7 +54,7 @@ public final class SavedValues implements AutoCloseable {
         this.withProxyValues = withProxyValues;
     }
 
-    /** Takes any row, so that the proxies' keyring is known when a later file needs it. */
+    /** Remembers the row's value if it is the proxies' keyring, which a later file may need. Ignores other rows. */
     void notice(KeyValue row) {
         if (row.getKey().equals(ProxyKeys.ENCRYPTION) && !row.getValue().isEmpty() && proxyStates.add(row.getValue())) {
             proxies = null;
@@ -62,7 +62,7 @@ public final class SavedValues implements AutoCloseable {
         }
     }
 
-    /** A value that cannot be decrypted stays as it is, with the reason: other keys can be restored without it. */
+    /** Decrypts a row. On failure, returns it unchanged with the reason, so that other keys can still be restored. */
     Row decrypt(SavedState from, KeyValue row, @Nullable Instant savedAt) throws IOException {
         CiphertextHeader header = CiphertextHeader.of(row.getValue());
         if (header == null) {
@@ -104,7 +104,7 @@ public final class SavedValues implements AutoCloseable {
         return proxies(from, editor).decrypt(plain);
     }
 
-    /** Each file has the keyring of its own rows, whatever was rotated since. */
+    /** Switches to the keyring in {@code next}. Each file has the keyring for its rows, despite later rotations. */
     private void enter(SavedState next) throws IOException {
         if (!next.equals(file)) {
             file = next;
@@ -118,7 +118,10 @@ public final class SavedValues implements AutoCloseable {
         }
     }
 
-    /** After a compaction, the keyring's row may follow the values that need it. */
+    /**
+     * Returns the decryption for values that proxies encrypted. Searches the whole file for their keyring first,
+     * because after a compaction its row may come after the values that need it.
+     */
     private ProxyDecryption proxies(SavedState from, KeyringEditor editor) throws IOException {
         if (!searchedFile) {
             searchedFile = true;

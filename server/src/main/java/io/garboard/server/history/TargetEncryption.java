@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Finds out whether a cluster would store in clear what a backup or snapshot had encrypted. */
+/** Checks whether a cluster would store in clear the values that are encrypted in a backup or snapshot. */
 public final class TargetEncryption {
 
     private TargetEncryption() {}

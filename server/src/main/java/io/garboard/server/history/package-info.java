@@ -1,4 +1,4 @@
-/** Snapshots and backups as sources for the commands history and undelete. */
+/** Snapshots and backups as sources for {@code garboard history} and {@code garboard undelete}. */
 @NullMarked
 package io.garboard.server.history;
 

@@ -9,16 +9,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Says that clients are served.
+ * Announces that the server is ready for clients.
  *
- * @param terminal where people are told; null if what is written goes to a program, which has the log
- * @param startNanos when the program began, by {@link System#nanoTime}
+ * @param terminal the operator's terminal; null if the output goes to a program, which gets only the log
+ * @param startNanos the {@link System#nanoTime} at which the program started
  */
 record Announcement(@Nullable PrintStream terminal, long startNanos) {
 
     private static final Logger log = LoggerFactory.getLogger(Announcement.class);
 
-    /** @param details what else people may want to know, in a few words */
+    /** @param details a few words about the server, to print on the terminal after the URLs */
     void ready(List<String> clientUrls, String details) {
         long tookMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
         String urls = String.join(",", clientUrls);
@@ -27,7 +27,7 @@ record Announcement(@Nullable PrintStream terminal, long startNanos) {
                 .addKeyValue("took-ms", tookMillis)
                 .log("ready to serve client requests");
         if (terminal != null) {
-            // As one string: printf writes piece by piece, and the log's thread puts its lines in between.
+            // Print one string: printf writes in pieces, and the logging thread could write between them.
             terminal.print(String.format(
                     Locale.ROOT, "garboard: ready on %s (%s, %.2f s)%n", urls, details, tookMillis / 1000.0));
             terminal.flush();

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The data directory, held by this process alone until {@link #close}. */
+/** The data directory, locked exclusively by this process until {@link #close}. */
 public final class DataDirectory implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(DataDirectory.class);
@@ -34,12 +34,12 @@ public final class DataDirectory implements AutoCloseable {
         this.lockFile = lockFile;
     }
 
-    /** Only names the files. */
+    /** Returns the paths of a data directory, without creating or locking anything. */
     public static DataDir at(Path root, @Nullable Path walDir) {
         return DataDir.of(new FileDisk(), root, walDir);
     }
 
-    /** Creates what is missing, readable by the owner alone, and takes the lock. */
+    /** Creates any missing directories, accessible only to their owner, and locks the data directory. */
     public static DataDirectory open(DataDir dir) throws IOException {
         FileChannel lockFile;
         try {
@@ -59,7 +59,7 @@ public final class DataDirectory implements AutoCloseable {
             if (!tryLock(lockFile)) {
                 throw new IOException("data directory " + dir.root() + " is in use by another process");
             }
-            // Whatever was under way there is begun again.
+            // Delete the previous process's temporary backup files. Interrupted work starts over.
             new Swap(dir).discard(dir.path(Name.BACKUP));
             for (Name part : List.of(Name.WAL, Name.STORAGE, Name.SNAP)) {
                 createOwnerOnly(dir.path(part));
@@ -98,7 +98,7 @@ public final class DataDirectory implements AutoCloseable {
         return dir;
     }
 
-    /** Changes that wait for the backup store. */
+    /** Returns the path at which changes are buffered until the backup store accepts them. */
     public Path waitingChanges() {
         return dir.path(Name.BACKUP).resolve("changes");
     }
@@ -107,7 +107,7 @@ public final class DataDirectory implements AutoCloseable {
         return Work.create(dir, dir.path(Name.BACKUP).resolve(name));
     }
 
-    /** A directory for temporary files, which is deleted with all that is in it. */
+    /** A directory for temporary files. Closing deletes it with its contents. */
     public record Work(DataDir dir, Path directory) implements AutoCloseable {
 
         static Work create(DataDir dir, Path directory) throws IOException {

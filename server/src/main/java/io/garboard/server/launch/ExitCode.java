@@ -1,24 +1,23 @@
 package io.garboard.server.launch;
 
-/** What the process ends with. */
 public final class ExitCode {
 
-    /** Drained after a signal; or help or version was printed. */
+    /** The server shut down gracefully after a signal, or printed its help or version. */
     public static final int OK = 0;
 
-    /** The configuration is refused, or the server could not start. */
+    /** The configuration is invalid, or the server could not start. */
     public static final int START_FAILED = 1;
 
-    /** The command line cannot be understood. */
+    /** The command line cannot be parsed. */
     public static final int USAGE = 2;
 
     /** The member was removed or excluded from its cluster: starting it again with the same data is of no use. */
     public static final int REMOVED = 4;
 
-    /** Halted because going on could have lost or damaged data. */
+    /** The process halted because continuing could have lost or corrupted data. */
     public static final int HALTED = 70;
 
-    /** A self-managed member has something to do at its next start. */
+    /** A self-managed member needs a restart, to do work that is possible only at startup. */
     public static final int RESTART = 75;
 
     private ExitCode() {}

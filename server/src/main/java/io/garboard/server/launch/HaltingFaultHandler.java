@@ -7,9 +7,7 @@ import java.util.function.IntConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Ends the process at once: logs why, and halts without the orderly shutdown, which could write what must not be written.
- */
+/** Logs a fatal fault and halts the JVM. Skips the graceful shutdown, which could write inconsistent data. */
 public final class HaltingFaultHandler implements FaultHandler {
 
     private static final Logger log = LoggerFactory.getLogger(HaltingFaultHandler.class);
@@ -17,7 +15,6 @@ public final class HaltingFaultHandler implements FaultHandler {
     private final AtomicBoolean halting = new AtomicBoolean();
     private final IntConsumer halt;
 
-    /** Halts the JVM. */
     public HaltingFaultHandler() {
         this(Runtime.getRuntime()::halt);
     }

@@ -7,17 +7,21 @@ import java.lang.management.ManagementFactory;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Returns heap to the system once a load has passed. The JVM shrinks its heap only after collecting all of it, which a quiet
- * server never needs to. G1's periodic collection would go on marking a large heap that has nothing to return.
+ * Returns heap memory to the system after a load has passed. The JVM shrinks its heap only after collecting all of it,
+ * which an idle server never triggers. G1's periodic collection is not used, because it would keep marking a large heap
+ * that has no memory to return.
  */
 final class HeapTrimmer {
 
     private static final long PERIOD_SECONDS = 15;
 
-    /** Up to this much in use, even a collection that stops the server is shorter than a heartbeat interval. */
+    /** With at most this much heap in use, even a stop-the-world collection is shorter than a heartbeat interval. */
     private static final long SMALL_HEAP_BYTES = 48L << 20;
 
-    /** More than the launcher's largest young generation, so no load makes use of it. G1 still touches all of it in turn. */
+    /**
+     * Free heap beyond this size is trimmed even under load. It exceeds the largest young generation that the launcher
+     * sets, so no load needs it, but G1 would still touch all of it over time.
+     */
     private static final long SLACK_BYTES =
             Math.min(192L << 20, Runtime.getRuntime().maxMemory() / 4);
 
@@ -26,7 +30,7 @@ final class HeapTrimmer {
     /** The smallest that the heap has been since the last trim. */
     private long trimmedBytes;
 
-    /** Runs until the process ends. */
+    /** Starts the periodic check, which runs until the process ends. */
     static void start() {
         HeapTrimmer trimmer = new HeapTrimmer();
         var unused = ProcessThreads.timer("heap-trimmer")
@@ -45,7 +49,10 @@ final class HeapTrimmer {
         }
     }
 
-    /** Called once a period. True once after the heap has grown by a quarter, as soon as collections are rare or it has slack. */
+    /**
+     * Returns whether to trim now: the heap has grown by a quarter since the last trim, a collection causes no long
+     * pause, and either collections are rare or the heap has slack. Call once per period.
+     */
     boolean isDue(long collectionsSoFar, long heapBytes, boolean harmless, boolean hasSlack) {
         boolean quiet = collectionsSoFar - collections <= 2;
         collections = collectionsSoFar;

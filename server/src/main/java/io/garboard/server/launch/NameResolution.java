@@ -7,9 +7,9 @@ public final class NameResolution {
 
     private NameResolution() {}
 
-    /** Call it before the first lookup and before Armeria is loaded: both read their settings once. */
+    /** Call before the first DNS lookup and before Armeria is loaded: the JVM and Armeria read these settings once. */
     public static void useSystemResolver() {
-        // The JVM would keep an address for 30 s and a failure for 10 s, whatever the record's TTL.
+        // By default the JVM caches an address for 30 s and a failure for 10 s, whatever the DNS record's TTL.
         disableCache("networkaddress.cache.ttl", "sun.net.inetaddr.ttl");
         disableCache("networkaddress.cache.negative.ttl", "sun.net.inetaddr.negative.ttl");
         // Armeria's default client would set up Netty's resolver, which turns to public DNS without a resolv.conf.

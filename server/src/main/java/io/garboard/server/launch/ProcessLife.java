@@ -12,18 +12,18 @@ import java.io.IOException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The life of a process that serves: it starts, serves until a signal, drains, and ends. */
+/** Runs a server process: starts the server, serves until a signal arrives, and shuts down gracefully. */
 record ProcessLife(LoggingConfig logging, Start start) {
 
     private static final Logger log = LoggerFactory.getLogger(ProcessLife.class);
 
-    /** Starts what serves, and hands it to {@code shutdown}. */
+    /** Starts the server, and registers it with {@code shutdown}. */
     @FunctionalInterface
     interface Start {
         RunningServer start(Shutdown shutdown) throws StartException, ConfigException, InterruptedException;
     }
 
-    /** Returns, with an exit code, only if the start fails. */
+    /** Runs the server until the process ends. Returns, with an exit code, only if the start fails. */
     int run() throws InterruptedException {
         Shutdown shutdown = new Shutdown();
         try {
@@ -42,7 +42,7 @@ record ProcessLife(LoggingConfig logging, Start start) {
             shutdown.disarm();
             return failed(e);
         } catch (RuntimeException | Error e) {
-            // The shutdown hook would take the JVM's exit for a signal, and report success.
+            // Otherwise the shutdown hook would mistake the JVM's exit for a signal, and report success.
             shutdown.disarm();
             log.error(
                     "cannot start: unexpected error. If it is in a plugin, check that it was built for"
@@ -53,7 +53,7 @@ record ProcessLife(LoggingConfig logging, Start start) {
         }
     }
 
-    /** Ends after the rehearsal. */
+    /** Starts the server, runs {@code rehearsal} against it, shuts it down, and returns the exit code. */
     int rehearse(Rehearsal rehearsal) throws InterruptedException {
         Shutdown shutdown = new Shutdown();
         try {

@@ -7,16 +7,15 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One run of {@code garboard proxy}: from a configuration to a signal. */
+/** Runs {@code garboard proxy} with a given configuration, until a signal stops it. */
 public final class ProxyProcess {
 
     private static final Logger log = LoggerFactory.getLogger(ProxyProcess.class);
 
-    /** Puts the proxy together. */
     @FunctionalInterface
     public interface Assembly {
 
-        /** Returns when clients are served, which is not before the upstream has answered. */
+        /** Starts the proxy. Blocks until it serves clients, which requires a response from the upstream. */
         RunningServer start(UpstreamProxyConfig config) throws StartException, InterruptedException;
     }
 
@@ -24,7 +23,7 @@ public final class ProxyProcess {
     private final Assembly assembly;
     private final Announcement announcement;
 
-    /** @param terminal and {@code startNanos}: as for {@link ServerProcess} */
+    /** Creates the process. {@code terminal}, if not null, gets a ready message timed from {@code startNanos}. */
     public ProxyProcess(
             UpstreamProxyConfig config, Assembly assembly, @Nullable PrintStream terminal, long startNanos) {
         this.config = config;

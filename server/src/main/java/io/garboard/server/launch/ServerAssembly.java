@@ -7,15 +7,15 @@ import io.garboard.server.config.ServerConfig;
 import io.garboard.spi.storage.StateMachineStorageProvider;
 import java.util.List;
 
-/** Puts a member and its API together out of a configuration. */
+/** Builds and starts a member and its client API from a configuration. */
 public interface ServerAssembly {
 
     /**
-     * Opens the storage and the log, starts the member, and serves.
+     * Opens the backend and the WAL, and starts the member and its API. On failure, closes everything it has started.
      *
      * @param data locked for this process; its directories exist
-     * @param removal hears that the member was removed from its cluster, also while this method waits for a leader
-     * @return when clients are served and a leader is known; what was started of it if that fails is closed again
+     * @param removal notified if the member is removed from its cluster, even while this method waits for a leader
+     * @return the server, once it serves clients and knows a leader
      */
     RunningServer start(
             ServerConfig config,
@@ -31,18 +31,17 @@ public interface ServerAssembly {
     /** Makes the data directory ready for {@link #start}. */
     Prepared prepare(ServerConfig config) throws StartException, ConfigException, InterruptedException;
 
-    /** A server that serves. */
     interface RunningServer extends AutoCloseable {
 
-        /** The addresses that clients reach it at, with the ports that were really bound. */
+        /** Returns the client URLs, with the ports that were actually bound. */
         List<String> clientUrls();
 
         /** Called on a signal, before {@link #close}. Can take minutes. */
         default void prepareToStop() throws InterruptedException {}
 
         /**
-         * Drains: takes no new requests, answers those in flight, ends watches with UNAVAILABLE, closes log and storage.
-         * Bounded in time; called once, from any thread.
+         * Shuts down gracefully: rejects new requests, completes those in flight, ends watches with UNAVAILABLE, and
+         * closes the WAL and the backend. Takes a bounded time. Called once, from any thread.
          */
         @Override
         void close();

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One run of the server: from a configuration to a signal. */
+/** Runs a member with a given configuration, until a signal stops it. */
 public final class ServerProcess {
 
     private static final Logger log = LoggerFactory.getLogger(ServerProcess.class);
@@ -22,11 +22,10 @@ public final class ServerProcess {
     private final Announcement announcement;
 
     /**
-     * Prepares a run.
+     * Creates the process without starting it.
      *
-     * @param terminal where people are told that the server is ready; null if what is written goes to a program, which has
-     *     the log
-     * @param startNanos when the program began, by {@link System#nanoTime}
+     * @param terminal where the ready message is printed; null if the output goes to a program, which gets only the log
+     * @param startNanos the {@link System#nanoTime} at which the program started
      */
     public ServerProcess(
             ServerConfig config,
@@ -40,14 +39,13 @@ public final class ServerProcess {
         this.announcement = new Announcement(terminal, startNanos);
     }
 
-    /** What is done with a server that is ready, and will be stopped after it. */
+    /** A training workload that runs against a ready server, so that the JVM can record a class archive. */
     @FunctionalInterface
     public interface Rehearsal {
-        /** An IOException makes the rehearsal one that failed. */
         void with(RunningServer server) throws IOException;
     }
 
-    /** Starts, does what is to be rehearsed, and stops: for a record of what it needs. */
+    /** Starts the server, runs the class archive's training workload, stops the server, and returns the exit code. */
     public int rehearse(Rehearsal rehearsal) throws InterruptedException {
         return new ProcessLife(config.logging(), this::start).rehearse(rehearsal);
     }

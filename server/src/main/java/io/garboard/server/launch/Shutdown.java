@@ -11,12 +11,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Drains on SIGTERM or SIGINT and ends the process with exit code 0; drains and ends it with another when the member was
- * removed from its cluster.
+ * Shuts the server down gracefully. The exit code is 0 after SIGTERM or SIGINT, {@link ExitCode#REMOVED} if the member
+ * was removed from its cluster, and {@link ExitCode#RESTART} if it needs a restart.
  *
- * <p>It is a shutdown hook that halts the JVM itself, since the JVM would end with 143 after a signal. A second signal is
- * not seen by a JVM that is shutting down, so the drain is bounded: after {@value #DRAIN_SECONDS_MAX} s the process ends
- * all the same, with exit code 1. What was acknowledged is in the log by then in any case.
+ * <p>The shutdown hook halts the JVM itself, which would otherwise exit with 143 after a signal. A JVM that is shutting
+ * down ignores a second signal, so the drain has a timeout: after {@value #DRAIN_SECONDS_MAX} s the process exits with
+ * code 1. Acknowledged writes are already in the WAL.
  */
 final class Shutdown {
 
@@ -29,30 +29,30 @@ final class Shutdown {
     private boolean disarmed;
     private volatile int exitCode = ExitCode.OK;
 
-    /** Registers the hook with the JVM. */
+    /** Registers the JVM shutdown hook. */
     void install() {
         Runtime.getRuntime().addShutdownHook(new Thread(this::onSignal, "shutdown"));
     }
 
-    /** @param directory to be given up; null for none */
+    /** Registers the server to stop at shutdown, and the data directory to unlock, if there is one. */
     synchronized void running(RunningServer started, @Nullable DataDirectory directory) {
         server = started;
         data = directory;
     }
 
-    /** The start failed: the process ends with the exit code that main gives. */
+    /** Disables the shutdown hook after a failed start, so that {@code main} decides the exit code. */
     synchronized void disarm() {
         disarmed = true;
         Supervisor.uninstall();
     }
 
-    /** The member does not belong to its cluster any more. Any thread; returns at once. */
+    /** Begins a shutdown because the member was removed from its cluster. Thread-safe and non-blocking. */
     void removed(String reason) {
         log.error("stopping: {}. To rejoin, add the member again and start it with an empty data directory", reason);
         exit(ExitCode.REMOVED);
     }
 
-    /** A self-managed member needs its supervisor to start it again. Any thread; returns at once. */
+    /** Begins a shutdown so that a self-managed member's supervisor restarts it. Thread-safe and non-blocking. */
     void restart(String reason) {
         log.warn("stopping, to be restarted: {}", reason);
         exit(ExitCode.RESTART);
@@ -60,11 +60,11 @@ final class Shutdown {
 
     private void exit(int code) {
         exitCode = code;
-        // The hook does the rest; the thread that calls this is one that the hook waits for.
+        // Exit on another thread: exit() blocks on the shutdown hook, which waits for the calling thread to end.
         ProcessThreads.shared().execute(() -> Runtime.getRuntime().exit(code));
     }
 
-    /** Holds the main thread until the process ends. */
+    /** Blocks the main thread until the process ends. */
     void awaitEnd() throws InterruptedException {
         never.await();
     }
@@ -101,7 +101,7 @@ final class Shutdown {
         Runtime.getRuntime().halt(drained ? exitCode : ExitCode.START_FAILED);
     }
 
-    /** Stops the server and gives up the data directory. */
+    /** Stops the server, unlocks the data directory, and stops logging. */
     synchronized void drain() {
         long startedNanos = System.nanoTime();
         if (server != null) {

@@ -28,7 +28,7 @@ public final class StartException extends Exception {
         return exitCode;
     }
 
-    /** Never null, unlike what the supertype says. */
+    /** Returns the message, which is never null. */
     @Override
     public String getMessage() {
         return String.valueOf(super.getMessage());

@@ -5,20 +5,15 @@ import java.io.InputStream;
 import java.util.Locale;
 import java.util.Properties;
 
-/**
- * Which program this is.
- *
- * @param garboard version of Garboard
- * @param revision revision of its source, or "unknown"
- */
+/** The version of this build, and its Git commit ({@code revision}). Either may be "unknown". */
 public record Version(String garboard, String revision) {
 
-    /** The release of etcd whose API is served; what {@code etcd --version} and {@code /version} tell. */
+    /** The etcd release whose API is served, as reported by {@code etcd --version} and {@code /version}. */
     public static final String ETCD = "3.7.1";
 
     private static final String RESOURCE = "/io/garboard/server/version.properties";
 
-    /** As recorded at the build. */
+    /** Returns the version that was recorded at build time. */
     public static Version current() {
         Properties properties = new Properties();
         try (InputStream in = Version.class.getResourceAsStream(RESOURCE)) {
@@ -26,18 +21,18 @@ public record Version(String garboard, String revision) {
                 properties.load(in);
             }
         } catch (IOException e) {
-            // Not worth a failed start: the version stays unknown.
+            // An unreadable resource must not fail the start. The version is then "unknown".
         }
         return new Version(properties.getProperty("version", "unknown"), properties.getProperty("revision", "unknown"));
     }
 
-    /** What {@code garboard --version} prints. */
+    /** Returns the output of {@code garboard --version}. */
     public String text() {
         return "garboard Version: " + garboard + "\n" + "etcd API Version: " + ETCD + "\n" + "Git SHA: " + revision
                 + "\n" + javaLines();
     }
 
-    /** What {@code etcd --version} prints: etcd's lines, which tools parse, and then whose they are. */
+    /** Returns the output of {@code etcd --version}: etcd's lines, which tools parse, then Garboard's version. */
     public String etcdText() {
         return "etcd Version: " + ETCD + "\n" + "Git SHA: " + revision + "\n" + "Go Version: none\n" + "Go OS/Arch: "
                 + osAndArch() + "\n" + "Garboard Version: " + garboard + "\n" + javaLines();

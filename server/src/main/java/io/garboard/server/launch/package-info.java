@@ -1,6 +1,6 @@
 /**
- * The life of the process: data directory and its lock, start, the ready line, drain on a signal, halt on a fault. What is
- * started in between is behind {@link io.garboard.server.launch.ServerAssembly}.
+ * The process lifecycle: locking the data directory, starting, announcing readiness, shutting down on a signal, and
+ * halting on a fault. A {@link io.garboard.server.launch.ServerAssembly} builds the server itself.
  */
 @NullMarked
 package io.garboard.server.launch;

@@ -14,7 +14,7 @@ import java.time.format.DateTimeFormatter;
 import java.util.List;
 import org.slf4j.event.KeyValuePair;
 
-/** One event, one line. Knows what etcd calls things; a subclass knows how a line looks. */
+/** Encodes a log event with etcd's level names and time format. Subclasses define the layout of the line. */
 abstract class LineEncoder extends EncoderBase<ILoggingEvent> {
 
     private static final int INITIAL_LINE_LENGTH = 256;
@@ -22,7 +22,7 @@ abstract class LineEncoder extends EncoderBase<ILoggingEvent> {
     private static final DateTimeFormatter TIMESTAMP =
             DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss.SSSSSSXX").withZone(ZoneOffset.UTC);
 
-    /** Appends everything but the line's end. */
+    /** Appends the formatted event, without the final newline. */
     abstract void line(StringBuilder out, ILoggingEvent event);
 
     @Override
@@ -48,7 +48,7 @@ abstract class LineEncoder extends EncoderBase<ILoggingEvent> {
         return TIMESTAMP.format(instant != null ? instant : Instant.ofEpochMilli(event.getTimeStamp()));
     }
 
-    /** debug, info, warn, error: etcd has no trace. */
+    /** Returns etcd's name for the event's level. etcd has no trace level, so trace becomes debug. */
     static String level(ILoggingEvent event) {
         return switch (event.getLevel().toInt()) {
             case Level.TRACE_INT, Level.DEBUG_INT -> "debug";
@@ -59,8 +59,8 @@ abstract class LineEncoder extends EncoderBase<ILoggingEvent> {
     }
 
     /**
-     * Where the line comes from: the logger's package and class, as etcd shows package and file. Walking the stack for
-     * the line number would cost more than the line is worth.
+     * Returns the logger's package and class, for the field in which etcd shows package and file. There is no line
+     * number, because walking the stack is too expensive.
      */
     static String caller(ILoggingEvent event) {
         String name = event.getLoggerName();
@@ -76,8 +76,8 @@ abstract class LineEncoder extends EncoderBase<ILoggingEvent> {
     }
 
     /**
-     * Lines in the shape of etcd's: {@code {"level":"info","ts":"…","caller":"package/Class","msg":"…"}} followed by the
-     * event's key-value pairs, the thread's context, and of an exception {@code error} and {@code stacktrace}.
+     * Writes etcd's JSON format: {@code {"level":"info","ts":"…","caller":"package/Class","msg":"…"}}, followed by the
+     * event's key-value pairs, the MDC, and, for an exception, {@code error} and {@code stacktrace}.
      */
     static final class Json extends LineEncoder {
 
@@ -103,7 +103,7 @@ abstract class LineEncoder extends EncoderBase<ILoggingEvent> {
         }
     }
 
-    /** Lines for people, as etcd's: time, level, origin, message and a JSON object of the rest, with tabs between. */
+    /** Writes etcd's console format, tab-separated: time, level, caller, message, and the other fields as JSON. */
     static final class Console extends LineEncoder {
 
         @Override
@@ -116,7 +116,7 @@ abstract class LineEncoder extends EncoderBase<ILoggingEvent> {
                     .append('\t')
                     .append(Printable.escape(String.valueOf(event.getFormattedMessage())));
             appendPairs(out, event);
-            // Indented, so that a newline in an exception's message cannot forge a log entry.
+            // Indent the stack trace, so that a newline in an exception's message cannot forge a log entry.
             stackTrace(event).lines().forEach(line -> out.append("\n\t")
                     .append(Printable.escape(line.replace("\t", "    "))));
         }
@@ -134,7 +134,7 @@ abstract class LineEncoder extends EncoderBase<ILoggingEvent> {
         }
     }
 
-    /** Appends JSON. Log lines are small and flat, so this is all of JSON they need. */
+    /** A minimal JSON writer, sufficient for the small, flat objects in log lines. */
     private static final class JsonText {
 
         private JsonText() {}
@@ -145,7 +145,7 @@ abstract class LineEncoder extends EncoderBase<ILoggingEvent> {
             string(out, value);
         }
 
-        /** Appends {@code ,"key":} and then a number or a boolean bare, anything else as text. */
+        /** Appends a JSON field. Integers and booleans are unquoted, and any other value becomes a string. */
         static void field(StringBuilder out, String key, Object value) {
             name(out, key);
             if (value instanceof Boolean || value instanceof Integer || value instanceof Long) {

@@ -27,10 +27,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sets Logback up as the flags say.
+ * Configures Logback from the logging flags.
  *
  * <p>Lines pass through one queue of {@value #QUEUE_LINES}: when it is four fifths full, lines below WARN are dropped,
- * and when it is full, all are. No thread waits for a log.
+ * and when it is full, all are. Logging never blocks a thread.
  */
 public final class LoggingSetup {
 
@@ -44,7 +44,7 @@ public final class LoggingSetup {
     public static void start(LoggingConfig config) throws ConfigException {
         LoggerContext context = context();
         context.reset();
-        // A context that was stopped before does not stop again, and so would not write its queue.
+        // Restart the context: stop() does nothing on a stopped one, so the queue would not be flushed.
         context.start();
         AsyncAppender queue = new AsyncAppender();
         queue.setContext(context);
@@ -53,7 +53,7 @@ public final class LoggingSetup {
         queue.setDiscardingThreshold(DISCARD_BELOW_FREE_LINES);
         queue.setNeverBlock(true);
         queue.setMaxFlushTime(FLUSH_MILLIS_MAX);
-        // For threads that log while all this is set up: they may have seen a lower level, which holds for a moment.
+        // Filter by level here too: a thread that logs during this setup may briefly see a lower root level.
         ThresholdFilter levelFilter = new ThresholdFilter();
         levelFilter.setLevel(level(config.level()).toString());
         levelFilter.start();
@@ -77,7 +77,7 @@ public final class LoggingSetup {
         quietLibraries(context);
     }
 
-    /** Writes what is still in the queue, for at most {@value #FLUSH_MILLIS_MAX} ms, and stops. */
+    /** Flushes the queued log lines, for at most {@value #FLUSH_MILLIS_MAX} ms, and stops logging. */
     public static void stop() {
         context().stop();
     }
@@ -95,7 +95,7 @@ public final class LoggingSetup {
         };
     }
 
-    /** Libraries tell about their insides at INFO; an operator wants to hear of their troubles alone. */
+    /** Limits libraries to warnings and errors. At INFO they log internals that operators do not need. */
     private static void quietLibraries(LoggerContext context) {
         Level root = context.getLogger(Logger.ROOT_LOGGER_NAME).getLevel();
         Level libraries = root.isGreaterOrEqual(Level.WARN) ? root : Level.WARN;
@@ -105,7 +105,7 @@ public final class LoggingSetup {
         // At DEBUG the S3 client logs session tokens and the contents of backups.
         context.getLogger("org.apache.hc").setLevel(libraries);
         context.getLogger("software.amazon").setLevel(libraries);
-        // It warns of each connection to a unix socket, since that has no SO_KEEPALIVE to set.
+        // Netty warns about every Unix socket connection, because such sockets do not support SO_KEEPALIVE.
         context.getLogger("io.netty.bootstrap").setLevel(Level.ERROR);
     }
 
@@ -161,7 +161,7 @@ public final class LoggingSetup {
         return Clock.system(rotation.localTime() ? ZoneId.systemDefault() : ZoneOffset.UTC);
     }
 
-    /** Hands each event to several appenders: the queue in front of it takes just one. */
+    /** Passes each event to several appenders, because Logback's {@code AsyncAppender} accepts only one. */
     private static final class Fanout extends AppenderBase<ILoggingEvent> {
 
         private final List<Appender<ILoggingEvent>> targets = new ArrayList<>();

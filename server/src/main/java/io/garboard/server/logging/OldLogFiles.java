@@ -47,11 +47,11 @@ final class OldLogFiles extends RollingPolicyBase {
     private final String suffix;
     private final Rotation rotation;
     private final Clock clock;
-    /** The size at which rotation failed, so that it is not retried for every record. */
+    /** The file size at which rotation last failed. Added to the size limit, to avoid a retry for every record. */
     private long failedAtBytes;
 
     /**
-     * Does no I/O.
+     * Creates the policy without doing any I/O.
      *
      * @param file the active log file
      * @param clock supplies the time and zone for file names
@@ -68,7 +68,7 @@ final class OldLogFiles extends RollingPolicyBase {
         this.clock = clock;
     }
 
-    /** An appender that rotates into these files, before a record would exceed the size limit. */
+    /** Returns an appender that rotates {@code file} by this policy, before a record would exceed the size limit. */
     FileAppender<ILoggingEvent> newAppender(Context logback, String file) {
         RollingFileAppender<ILoggingEvent> appender = new RollingFileAppender<>();
         TriggeringPolicyBase<ILoggingEvent> trigger = new TriggeringPolicyBase<>() {
@@ -76,7 +76,7 @@ final class OldLogFiles extends RollingPolicyBase {
             public boolean isTriggeringEvent(File active, ILoggingEvent event) {
                 long size = active.length();
                 long limit = failedAtBytes + rotation.maxSizeMegabytes() * MEGABYTE;
-                // A deleted file would otherwise grow unseen.
+                // Also rotate if the active file was deleted: it is still open, and would grow unnoticed.
                 return size == 0
                         ? !active.exists()
                         : size + appender.getEncoder().encode(event).length > limit;
@@ -143,7 +143,7 @@ final class OldLogFiles extends RollingPolicyBase {
         }
     }
 
-    /** Names without {@code .gz}, each once. */
+    /** Returns the distinct names of the rotated log files, without {@code .gz}, newest first. */
     private List<String> newestFirst() throws IOException {
         try (Stream<Path> files = Files.list(directory)) {
             return files.map(file -> String.valueOf(file.getFileName()))
@@ -176,7 +176,7 @@ final class OldLogFiles extends RollingPolicyBase {
         return file.resolveSibling(file.getFileName() + GZ);
     }
 
-    /** Overwrites any partial output that a crash has left. */
+    /** Replaces the file with a gzipped copy, overwriting any partial copy that a crash has left. */
     private static void compress(Path file) throws IOException {
         var permissions = PosixFilePermissions.asFileAttribute(Files.getPosixFilePermissions(file));
         var options = Set.of(StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.WRITE);

@@ -7,8 +7,8 @@ import ch.qos.logback.classic.spi.Configurator;
 import ch.qos.logback.core.spi.ContextAwareBase;
 
 /**
- * What Logback does until {@link LoggingSetup} has run: nothing. Found by ServiceLoader; spares the search for
- * configuration files at every start, and the lines Logback would print before the flags are read.
+ * Turns logging off until {@link LoggingSetup} has run. Logback finds this class through ServiceLoader, and then
+ * neither searches for configuration files nor prints anything before the flags are read.
  */
 public final class QuietConfigurator extends ContextAwareBase implements Configurator {
 

@@ -13,11 +13,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets the first of like lines through in each interval, and then says how many more there were: whoever can make the
- * server complain must not be able to fill its disk. Alike are lines of one logger and one pattern, and with a stack trace
- * those that were thrown at the same place. Thread-safe.
+ * Passes only the first few similar log lines in each interval, and later logs how many it suppressed, so that a client
+ * that provokes errors cannot fill the disk. Lines are similar if they have the same logger and message pattern, and
+ * their exceptions, if any, were thrown at the same place. Thread-safe.
  *
- * <p>Source: the sampling of etcd's log, {@code client/pkg/logutil/zap.go}, which {@code --disable-log-sampling} turns off
+ * <p>Source: etcd's log sampling, {@code client/pkg/logutil/zap.go}, which {@code --disable-log-sampling} turns off
  * too.
  */
 final class RepeatFilter extends Filter<ILoggingEvent> {
@@ -27,7 +27,10 @@ final class RepeatFilter extends Filter<ILoggingEvent> {
     static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private static final Logger LOG = LoggerFactory.getLogger(RepeatFilter.class);
-    /** It limits its own failures, and twenty harmless changes must not hide a grant of the root role. */
+    /**
+     * This logger is never sampled, so that twenty harmless auth changes cannot hide a grant of the root role. It
+     * rate-limits its messages about failures itself.
+     */
     private static final String ACCESS_LOG = "io.garboard.proxy.call.AccessLog";
 
     private static final int KINDS_MAX = 1_000;

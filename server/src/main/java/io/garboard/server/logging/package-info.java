@@ -1,6 +1,6 @@
 /**
- * Log lines as etcd writes them, on Logback: set up by code from the flags, since a file of Logback's own would be a second
- * configuration. Lines go through a bounded queue, so that no thread that logs waits for a disk.
+ * Logging in etcd's formats, on Logback. It is configured in code from the flags, so that operators need no separate
+ * Logback file. Lines go through a bounded queue, so that no logging thread waits for a disk.
  */
 @NullMarked
 package io.garboard.server.logging;

@@ -11,7 +11,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The storage engines that can be chosen by name. */
+/** The available backends, built-in and from plug-ins, by name. */
 public final class BackendCatalog {
 
     private static final String EMBEDDED = "the distribution";
@@ -22,9 +22,9 @@ public final class BackendCatalog {
     private BackendCatalog() {}
 
     /**
-     * Finds the embedded engines and, if a folder is given, those in it.
+     * Loads the built-in backends and, if {@code pluginDir} is given, those of its plug-ins.
      *
-     * @throws ConfigException if a plug-in cannot be loaded, or two engines have the same name
+     * @throws ConfigException if a plug-in cannot be loaded, or two backends have the same name
      */
     public static BackendCatalog load(@Nullable Path pluginDir) throws ConfigException {
         BackendCatalog catalog = new BackendCatalog();
@@ -53,15 +53,15 @@ public final class BackendCatalog {
         return Set.copyOf(providers.keySet());
     }
 
-    /** One of {@link #names}. */
+    /** Returns the backend called {@code name}, which must be one of {@link #names}. */
     public StateMachineStorageProvider get(String name) {
         return Objects.requireNonNull(providers.get(name), name);
     }
 
     /**
-     * The engine called {@code name}.
+     * Returns the backend called {@code name}.
      *
-     * @throws ConfigException if there is none; the message lists those there are
+     * @throws ConfigException if there is none; the message lists the available backends
      */
     public StateMachineStorageProvider find(String name) throws ConfigException {
         StateMachineStorageProvider provider = providers.get(name);

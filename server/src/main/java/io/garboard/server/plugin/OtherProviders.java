@@ -11,13 +11,13 @@ import java.util.List;
 import java.util.ServiceLoader;
 import org.jspecify.annotations.Nullable;
 
-/** What can be chosen by name beside storage engines: key services, and stores of backups. */
+/** Loads the providers of key services and backup stores. {@link BackendCatalog} loads those of backends. */
 public final class OtherProviders {
 
     private OtherProviders() {}
 
     /**
-     * Finds key services: the embedded ones and, if a folder is given, those in it.
+     * Loads the built-in key services and, if {@code pluginDir} is given, those of its plug-ins.
      *
      * @throws ConfigException if a plug-in cannot be loaded, or two services have the same name
      */
@@ -29,7 +29,7 @@ public final class OtherProviders {
         }
     }
 
-    /** The same for stores of backups, and the key services that encrypt them. */
+    /** Loads the built-in and plug-in providers of backup stores, and of the key services that encrypt backups. */
     public static BackupProviders backups(@Nullable Path pluginDir) throws ConfigException {
         return new BackupProviders(find(BackupStoreProvider.class, pluginDir), keyServices(pluginDir));
     }

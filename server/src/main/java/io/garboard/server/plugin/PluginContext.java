@@ -18,9 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The SPI's boundary. It calls a plug-in with its own class loader as the thread's context class loader, through which libraries
- * such as JDBC's {@code DriverManager} find their parts, and {@linkplain PluginFailures translates} what it throws. What the
- * plug-in returns is wrapped in turn.
+ * Wraps every call into a plug-in. It sets the thread's context class loader to the plug-in's, where libraries such as
+ * JDBC's {@code DriverManager} look for classes, and {@linkplain PluginFailures translates} the plug-in's exceptions.
+ * SPI objects that the plug-in returns are wrapped too.
  */
 record PluginContext(ClassLoader loader) {
 
@@ -52,7 +52,7 @@ record PluginContext(ClassLoader loader) {
         }
     }
 
-    /** Returns the argument for {@link #leave}. */
+    /** Sets the thread's context class loader to the plug-in's, and returns the previous one for {@link #leave}. */
     private @Nullable ClassLoader enter() {
         Thread thread = Thread.currentThread();
         ClassLoader before = thread.getContextClassLoader();
@@ -99,7 +99,7 @@ record PluginContext(ClassLoader loader) {
                 if (!writes || thrown instanceof StorageException || !Supervisor.isThreadShortage(thrown)) {
                     throw thrown;
                 }
-                // Not TRANSIENT, which promises that nothing was applied. The same batch can be applied twice.
+                // Retry here, since a batch is idempotent. Throwing TRANSIENT would promise that nothing was applied.
                 Supervisor.pauseForThread("the backend");
             }
         }

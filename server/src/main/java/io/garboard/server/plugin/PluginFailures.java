@@ -23,7 +23,7 @@ final class PluginFailures {
         if (thrown instanceof StorageException declared) {
             return declared;
         }
-        // Only at the start is the message sure to contain no value.
+        // Quote the exception's message only for open(): later messages could contain a stored value.
         boolean opens = method.equals("open");
         String text = "the backend threw " + (opens ? thrown : thrown.getClass().getName()) + " in " + method + "()";
         String remedy = missingClassRemedy(thrown);
@@ -37,7 +37,7 @@ final class PluginFailures {
                     thrown);
         }
         boolean writes = method.equals("commit") || method.equals("sync") || method.equals("close");
-        // Direct memory and threads come back, and these calls leave the rows as they are.
+        // A shortage of direct memory or threads is temporary, and a call that changes no rows is safe to retry.
         return !writes && (thrown instanceof OutOfMemoryError || Supervisor.isThreadShortage(thrown))
                 ? new StorageException(Kind.TRANSIENT, text, thrown)
                 : new StorageException(Kind.CORRUPT, text + remedy, new UncheckedBackendFailure(thrown));
@@ -50,7 +50,7 @@ final class PluginFailures {
                         "the backup store failed in " + method + "(): " + thrown + missingClassRemedy(thrown), thrown);
     }
 
-    /** Leaves out the message, which could contain a key. */
+    /** Translates a key service's failure. Omits an unexpected exception's message, which could contain a key. */
     static KeyServiceException ofKeyService(String method, Throwable thrown) {
         return thrown instanceof KeyServiceException declared
                 ? declared
@@ -64,7 +64,7 @@ final class PluginFailures {
                         thrown instanceof LinkageError ? thrown : Supervisor.withoutMessage(thrown));
     }
 
-    /** A suffix for the message; empty unless a class was not found. */
+    /** Returns advice to append to the error message if a missing class is the cause, or else an empty string. */
     static String missingClassRemedy(Throwable thrown) {
         return Stream.iterate(thrown, Objects::nonNull, Throwable::getCause)
                 .limit(CAUSES_MAX)

@@ -28,7 +28,6 @@ final class PluginFolder {
 
     private PluginFolder() {}
 
-    /** What a plug-in may provide. */
     private static final List<Class<?>> SPIS =
             List.of(StateMachineStorageProvider.class, KeyEncryptionServiceProvider.class, BackupStoreProvider.class);
 
@@ -36,8 +35,8 @@ final class PluginFolder {
     record Found<T>(T provider, Path source) {}
 
     /**
-     * The providers of one kind in {@code folder}, in the order of the files' names. Their class loaders stay open as
-     * long as the process lives, as engines load classes at any time.
+     * Loads the providers of one SPI from {@code folder}, sorted by file name. Their class loaders are never closed,
+     * since a plug-in may load classes at any time.
      *
      * @throws ConfigException if the folder cannot be read, a jar provides nothing at all, or a provider cannot be
      *     loaded
@@ -111,8 +110,8 @@ final class PluginFolder {
     }
 
     /**
-     * Loads one plug-in. The SPI comes from the host, so that both sides mean the same types; the JDK from the
-     * platform; everything else from the plug-in alone, so that it may bring any library in any version.
+     * Loads one plug-in. The SPI comes from the server's class loader, so that both share its types, and the JDK from
+     * the platform's. All else comes only from the plug-in, so that it can bundle any version of any library.
      */
     private static final class PluginClassLoader extends URLClassLoader {
 
@@ -138,7 +137,7 @@ final class PluginFolder {
             return super.loadClass(name, resolve);
         }
 
-        // A service file of the platform's must not count as the plug-in's.
+        // Skip the parent loader, so that its META-INF/services files do not count as the plug-in's.
         @Override
         public Enumeration<URL> getResources(String name) throws IOException {
             return findResources(name);

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** A plug-in's view and its cursors in their {@link PluginContext}. They are called for every row, so they do without reflection. */
+/** Calls a backend's view and cursors in their {@link PluginContext}. Avoids reflection, as it runs per row. */
 record PluginReadView(PluginContext context, ReadView view) implements ReadView {
 
     @Override
@@ -49,7 +49,7 @@ record PluginReadView(PluginContext context, ReadView view) implements ReadView 
         }
     }
 
-    /** The target's own failures pass unchanged, since they are not the backend's. */
+    /** Runs a read into {@code target}. Translates the backend's exceptions, but rethrows the target's unchanged. */
     private static <T> T copy(PluginContext context, String method, ValueTarget target, Copy<T> copy)
             throws StorageException {
         TrackedTarget tracked = new TrackedTarget(target);
@@ -78,7 +78,7 @@ record PluginReadView(PluginContext context, ReadView view) implements ReadView 
     private static final class TrackedTarget implements ValueTarget {
         private final ValueTarget target;
 
-        /** Stays set if the target throws. */
+        /** True during a call to the target. Stays true if the target throws, which identifies it as the source. */
         boolean inCall;
 
         TrackedTarget(ValueTarget target) {

@@ -1,6 +1,6 @@
 /**
- * Finds storage engines: those on the class path and those of third parties in the plug-in folder, each in a class loader
- * of its own that shares nothing with the host but the JDK and the SPI.
+ * Loads backends, key services and backup stores from the class path and the plug-in directory. Each plug-in has its
+ * own class loader, which shares only the JDK and the SPI with the server.
  */
 @NullMarked
 package io.garboard.server.plugin;

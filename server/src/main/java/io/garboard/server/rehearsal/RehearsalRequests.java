@@ -33,7 +33,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 
-/** One of each request that kube-apiserver, a kubelet and Prometheus send. */
+/** The class archive's training workload: each kind of request from kube-apiserver, a kubelet and Prometheus. */
 public final class RehearsalRequests {
     private static final ByteString PREFIX = copyFromUtf8("/registry/");
     private static final ByteString PREFIX_END = copyFromUtf8("/registry0");
@@ -46,7 +46,7 @@ public final class RehearsalRequests {
         this.client = client;
     }
 
-    /** Sends them to a member that was started with the setup's flags. */
+    /** Sends the training requests to a member that was started with the flags of {@code setup}. */
     public static void send(RehearsalSetup setup, String clientUrl) throws IOException {
         UpstreamConfig config =
                 new UpstreamConfig(List.of(ListenUrl.parse(clientUrl)), new ClientTlsFiles(setup.clientTls()), null);
@@ -97,7 +97,7 @@ public final class RehearsalRequests {
                 .build();
     }
 
-    /** Writes if the key is at that revision, or else reads it. Returns the store's revision. */
+    /** Runs {@code write} if the key has {@code modRevision}, or else reads the key. Returns the store's revision. */
     private long guarded(ByteString key, long modRevision, RequestOp write) throws IOException {
         TxnRequest request = TxnRequest.newBuilder()
                 .addCompare(Compare.newBuilder()
@@ -117,12 +117,12 @@ public final class RehearsalRequests {
         long run() throws IOException;
     }
 
-    /** Ends a stream that the server would keep open. */
+    /** Thrown by the response callback to end a watch stream, which the server would otherwise keep open. */
     private static final class WatchComplete extends IOException {
         private static final long serialVersionUID = 1;
     }
 
-    /** Receives the stored event of a revision, and then that of a new write. */
+    /** Watches from {@code revision}: receives its past event, runs {@code write}, and receives the live event. */
     private void watch(long revision, Write write) throws IOException {
         WatchRequest request = WatchRequest.newBuilder()
                 .setCreateRequest(WatchCreateRequest.newBuilder()
@@ -156,7 +156,7 @@ public final class RehearsalRequests {
             socket.setSoTimeout((int) TIMEOUT.toMillis());
             String request = "GET " + path + " HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: close\r\n\r\n";
             socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
-            // The server would wait three seconds for this side to close first.
+            // Do not read to the end of the stream: the server would wait three seconds for the client to close first.
             if (socket.getInputStream().read(new byte[1 << 20]) < 0) {
                 throw new IOException("no response to " + path);
             }

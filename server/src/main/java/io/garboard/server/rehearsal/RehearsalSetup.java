@@ -13,13 +13,13 @@ import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.List;
 
-/** The files and flags of a member as Kubernetes runs it: with mutual TLS and encrypted Secrets. */
+/** The files and flags for a training run of a member, as in Kubernetes: with mutual TLS and encrypted Secrets. */
 public final class RehearsalSetup {
     private final Path directory;
     private final String peerUrl;
     private final int metricsPort;
 
-    /** Writes the files. Their keys are new, and protect nothing. */
+    /** Writes certificates, keys and an encryption config into {@code directory}. The keys are throwaway keys. */
     public RehearsalSetup(Path directory) throws IOException {
         this.directory = Files.createDirectories(directory.toAbsolutePath());
         InetAddress loopback = InetAddress.getLoopbackAddress();
@@ -31,7 +31,7 @@ public final class RehearsalSetup {
         InstantSource clock = InstantSource.system();
         CertificateAuthority ca = new CertificateAuthority(CertificateAuthority.create("rehearsal", clock.instant()));
         write("ca.crt", ca.certificate());
-        // One of each key type, so that the archive serves both.
+        // Use one RSA and one EC key, so that the class archive has the classes for both.
         write("server", ca.issueRsa("CN=server", List.of("127.0.0.1"), clock.instant()));
         write("client", ca.issue("CN=client", List.of(), clock.instant()));
         Files.deleteIfExists(file("kek"));

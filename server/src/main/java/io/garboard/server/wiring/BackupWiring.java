@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Backups: their configuration, and the task that makes them. Closed before the member. */
+/** Holds the backup configuration, the backup store and the backup task. Close it before the member. */
 final class BackupWiring implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(BackupWiring.class);
@@ -46,8 +46,8 @@ final class BackupWiring implements AutoCloseable {
     }
 
     /**
-     * Reads a configuration, so that a mistake stops the start before anything else is opened. Without one, nothing is
-     * saved.
+     * Reads the backup configuration and opens its store. Called early, so that a mistake fails the start before
+     * anything else is opened. A null {@code file} disables backups.
      */
     static BackupWiring open(@Nullable Path file, @Nullable Path pluginDir) throws StartException {
         if (file == null) {
@@ -58,8 +58,8 @@ final class BackupWiring implements AutoCloseable {
             BackupConfig config = BackupConfig.read(file, providers);
             config.warnings().forEach(warning -> LOG.warn("--backup-config: {}", warning));
             if (config.keyService().isPresent()) {
-                // The JDK never compiles its AES-GCM for so few, large calls: it would take a quarter of a full
-                // backup's CPU.
+                // Use native AES-GCM. The JIT never compiles the JDK's for so few, large calls, so that one would take
+                // a quarter of a full backup's CPU time.
                 var unused = NativeCrypto.install();
             }
             return new BackupWiring(config, providers.open(config));
@@ -68,19 +68,18 @@ final class BackupWiring implements AutoCloseable {
         }
     }
 
-    /** Null without a configuration. */
+    /** Returns the backup store, or null if backups are not configured. */
     @Nullable
     BackupStore store() {
         return store;
     }
 
-    /** Null if there is none. */
     @Nullable
     BackupConfig config() {
         return backup;
     }
 
-    /** How often a running cluster that is being written to adds a file. */
+    /** Returns the interval at which a cluster with writes saves a change file, or zero without backups. */
     Duration changesEvery() {
         return backup == null ? Duration.ZERO : backup.changesEvery();
     }
@@ -93,7 +92,7 @@ final class BackupWiring implements AutoCloseable {
                 data.waitingChanges());
     }
 
-    /** Begins to save. A store that is down keeps nobody from starting. */
+    /** Starts the backup task, if backups are configured. An unavailable backup store does not fail the start. */
     void start(
             ServerConfig config,
             DataDirectory data,
@@ -177,7 +176,10 @@ final class BackupWiring implements AutoCloseable {
                 "How often changes went missing, because the store was down for too long, or files or their key were lost.");
     }
 
-    /** Not there where nothing is tested: an alert goes by a proof that never came, too. */
+    /**
+     * Registers the time of the last successful restore test. Call only if restore tests are enabled, because the alert
+     * on this metric also fires if none has ever succeeded.
+     */
     private static void registerProof(BackupTask task, MetricsRegistry metrics) {
         gauge(
                 metrics,
@@ -197,7 +199,7 @@ final class BackupWiring implements AutoCloseable {
         FunctionCounter.builder(name, task, value).description(help).register(metrics.meters());
     }
 
-    /** Saves everything; says what was saved. */
+    /** Saves a full backup now, and returns a message with its name. */
     String now() throws IOException, InterruptedException {
         BackupTask running = task;
         if (running == null) {

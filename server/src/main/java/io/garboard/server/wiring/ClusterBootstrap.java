@@ -18,7 +18,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 
-/** Gives the {@code --initial-cluster*} flags to {@link Bootstrap}, with etcd's ids and error texts. */
+/** Adapts the {@code --initial-cluster*} flags for {@link Bootstrap}, with etcd's ids and error texts. */
 public final class ClusterBootstrap implements Bootstrap.InitialFlags {
 
     private final ClusterSettings rules;

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Opens backends, each with its own options. Whatever reads or creates one goes through here.
+ * Opens backends, each with its own options. All code that opens or creates a backend uses this record.
  *
  * @param chosen the backend that {@code --backend} names; empty without that flag
  */
@@ -42,13 +42,13 @@ public record ConfiguredBackends(BackendCatalog catalog, BackendOptions options,
         return Engines.verified(new FileDisk(), directory -> open(backend, directory));
     }
 
-    /** Without checksums and digests. */
+    /** Opens the raw backend, without the layers that add row checksums and table digests. */
     StateMachineStorage open(String backend, Path directory) throws StorageException {
         try {
             return catalog.get(backend)
                     .open(new StorageConfig(directory, Tables.ALL, capacityBytes, optionsOf(backend)));
         } catch (StorageException | RuntimeException e) {
-            // A library may quote its connection string.
+            // Redact secret options: a backend's driver may quote its connection string in the exception.
             String trace = Throwables.getStackTraceAsString(e);
             if (options.redact(trace).equals(trace)) {
                 throw e;
@@ -63,7 +63,10 @@ public record ConfiguredBackends(BackendCatalog catalog, BackendOptions options,
         }
     }
 
-    /** An option that names no backend is for the chosen one, unless only others declare it. */
+    /**
+     * Returns the options for {@code backend}. An option without a {@code BACKEND:} prefix goes to the backend that
+     * {@code --backend} names, unless only other backends declare it.
+     */
     Map<String, String> optionsOf(String backend) {
         Map<String, String> own = options.plain();
         String first = chosen.isEmpty() ? backend : chosen;
@@ -75,7 +78,7 @@ public record ConfiguredBackends(BackendCatalog catalog, BackendOptions options,
         return own;
     }
 
-    /** The options that name no backend, and that this one does not get. */
+    /** Returns the keys of the unprefixed options that {@code backend} does not declare, but another backend does. */
     List<String> ignoredBy(String backend) {
         return options.plain().keySet().stream()
                 .filter(key -> isOnlyOfOthers(backend, key))

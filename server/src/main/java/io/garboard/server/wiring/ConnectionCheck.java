@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.nio.channels.SocketChannel;
 import java.util.function.Consumer;
 
-/** Finds that clients cannot connect. */
+/** Reports problems that keep clients from connecting. */
 record ConnectionCheck(Rejections rejections) implements Check {
 
     @Override

@@ -6,14 +6,14 @@ import io.garboard.core.service.KvService;
 import io.garboard.proxy.api.ApiExtension;
 import io.garboard.proxy.call.Methods;
 
-/** {@code garboard.console.v1.Console}: for the pages of the console, and for the command line. */
+/** Serves the gRPC service {@code garboard.console.v1.Console}, which the web console and the commands call. */
 record ConsoleMethods(ConsoleService console) implements ApiExtension {
     @Override
     public KvService decorate(KvService kv) {
         return console.metered(kv);
     }
 
-    /** Learners answer, too. */
+    /** Binds the console's methods, all of which learners serve too. */
     @Override
     public void bind(Methods methods) {
         methods.unary(ConsoleGrpc.getSpaceMethod(), request -> true, console::space)

@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Encryption: its configuration, the key service, and what joins them to a member. Closed after the proxy. */
+/** Connects the encryption configuration and the key service to a member. Close it after the client API. */
 final class EncryptionWiring implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(EncryptionWiring.class);
@@ -55,7 +55,7 @@ final class EncryptionWiring implements AutoCloseable {
         this.service = service;
     }
 
-    /** None if no value is to be encrypted: looking for them takes its time. */
+    /** Loads the key service providers. Returns an empty catalog without an encryption config, as loading is slow. */
     static KeyServiceCatalog keyServices(@Nullable Path encryptionConfig, @Nullable Path pluginDir)
             throws StartException {
         if (encryptionConfig == null) {
@@ -68,7 +68,7 @@ final class EncryptionWiring implements AutoCloseable {
         }
     }
 
-    /** Reads a configuration, so that a mistake stops the start before anything is opened; null without one. */
+    /** Reads the encryption config, or returns null without one. Called first, so that a mistake fails fast. */
     static @Nullable EncryptionConfig read(
             @Nullable Path file, KeyServiceCatalog keyServices, KubernetesPrefixes kubernetes) throws StartException {
         if (file == null) {
@@ -105,7 +105,7 @@ final class EncryptionWiring implements AutoCloseable {
         }
     }
 
-    /** Starts. A key service that is down keeps nobody from starting. */
+    /** Starts the member's encryption. An unavailable key service does not fail the start. */
     static EncryptionWiring start(
             @Nullable EncryptionConfig config,
             KeyServiceCatalog keyServices,
@@ -148,7 +148,7 @@ final class EncryptionWiring implements AutoCloseable {
         return new EncryptionWiring(encryption, unwrapper, service);
     }
 
-    /** Rows of a state that was saved, in clear; its keyring is unwrapped anew. */
+    /** Returns a decryptor for the rows of a backup. The key service unwraps the backup's keyring on every call. */
     RowDecryptor savedRows(EncryptionState state) throws IOException {
         if (unwrapper == null) {
             return RowDecryptor.IDENTITY;

@@ -45,7 +45,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs the checks of each part as it starts, and exports the list of problems. It lives as long as the process serves or waits. */
+/**
+ * Runs the health checks, which components add as they start, and exports the list of problems. It also runs while the
+ * member waits to start.
+ */
 final class HealthWiring implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HealthWiring.class);
     private static final InstantSource CLOCK = InstantSource.system();
@@ -80,7 +83,7 @@ final class HealthWiring implements AutoCloseable {
             check();
             return 1_000;
         }));
-        // These two can block.
+        // Updating the waiting server and measuring volumes can block, so they have their own poller.
         pollers.add(MemberThreads.system().poll("health-io", () -> {
             waiting.update();
             volumes.measure();
@@ -92,17 +95,17 @@ final class HealthWiring implements AutoCloseable {
         return waiting;
     }
 
-    /** Of two checks that find the same problem, the earlier describes it. */
+    /** Adds a health check. If two checks report the same problem, the one added first supplies the description. */
     void add(Check check) {
         checks.add(check);
     }
 
-    /** Sets what the start is busy with or waits for; empty for nothing. */
+    /** Sets the description of what startup is doing or waiting for. An empty text means no such activity. */
     void activity(Supplier<String> text) {
         activity = text;
     }
 
-    /** Takes the place of the network of an earlier attempt to start. */
+    /** Monitors {@code network} for callers from another cluster, replacing the network of any earlier attempt. */
     void watch(HttpPeerNetwork network) {
         foreignCaller = network::foreignCaller;
     }
@@ -126,7 +129,7 @@ final class HealthWiring implements AutoCloseable {
         publish.run();
     }
 
-    /** Reads this registry from now on, and adds the list to it. */
+    /** Makes the checks read their metrics from {@code registry}, and registers the problem gauges in it. */
     void register(MetricsRegistry registry) {
         metrics = registry::series;
         for (ProblemCode code : ProblemCode.values()) {
@@ -173,7 +176,7 @@ final class HealthWiring implements AutoCloseable {
         return console;
     }
 
-    /** Frees the client and console URLs. */
+    /** Call before serving clients. Closes the waiting server, which frees the client and console ports. */
     void serving() {
         activity(() -> "");
         waiting.close();

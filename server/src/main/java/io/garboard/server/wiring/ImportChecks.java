@@ -18,13 +18,16 @@ import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 
-/** The checks of an import that can be made beside a running etcd. None changes anything. Each returns what it has found, or fails with a remedy. */
+/**
+ * Read-only checks of whether etcd's data can be imported, which can run while etcd is running. A check returns a
+ * description of its result, or throws an exception that names a remedy.
+ */
 public record ImportChecks(ServerConfig config) {
 
-    /** A key of Kubernetes' usual length, with a few revisions. */
+    /** Estimated key index memory for a key of Kubernetes' usual length, with a few revisions. */
     private static final long INDEX_BYTES_PER_KEY = 220;
 
-    /** Below this, the launcher does not start a server. */
+    /** The least memory with which the launcher starts a server. */
     private static final long MEMORY_BYTES_MIN = 192L << 20;
 
     public String flags() throws IOException {
@@ -37,7 +40,7 @@ public record ImportChecks(ServerConfig config) {
         return "Garboard accepts them";
     }
 
-    /** Only a backend knows which options it accepts. */
+    /** Opens the backend in a temporary directory, because only the backend can validate its options. */
     private void tryBackend() throws IOException, StorageException {
         ConfiguredBackends backends = OfflineRestore.backends(config);
         try (ScratchMember scratch =
@@ -46,13 +49,13 @@ public record ImportChecks(ServerConfig config) {
         }
     }
 
-    /** Fails unless the cluster that has answered is the one whose data the settings name. */
+    /** Fails if the etcd at {@code endpoint} belongs to another cluster than the configured data directory. */
     public void requireCluster(long clusterId, String endpoint) throws IOException {
         long ownId;
         try {
             ownId = StoppedEtcd.identity(config.dataDir()).clusterId();
         } catch (IOException e) {
-            // The check of the data directory reports it.
+            // dataDirectory() reports an unreadable data directory.
             return;
         }
         if (ownId != clusterId) {
@@ -64,7 +67,7 @@ public record ImportChecks(ServerConfig config) {
 
     public String certificates(Instant now) throws IOException {
         List<TlsFile> files = TlsFile.of(config);
-        // With --auto-tls, the first start writes these.
+        // With --auto-tls, the certificate files do not exist until the first start.
         List<TlsFile> unwritten = files.stream()
                 .filter(file ->
                         file.path().startsWith(config.dataDir().resolve("fixtures")) && Files.notExists(file.path()))
@@ -121,7 +124,7 @@ public record ImportChecks(ServerConfig config) {
     public String memory(long keys, long availableBytes) throws IOException {
         long suggestedBytes =
                 Math.max(MEMORY_BYTES_MIN, MemoryLimit.suggestedContainerBytes(keys * INDEX_BYTES_PER_KEY, 0));
-        // The suggestion is for twice as many keys.
+        // The suggested size has room for twice as many keys, so the minimum is the suggestion for half as many.
         if (availableBytes
                 < Math.max(MEMORY_BYTES_MIN, MemoryLimit.suggestedContainerBytes(keys * INDEX_BYTES_PER_KEY / 2, 0))) {
             throw new IOException((availableBytes >> 20) + " MiB are too little for " + keys

@@ -17,7 +17,10 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Reports the data that was set aside, in the log and as metrics, until it is deleted. A scrape never waits for the disk. */
+/**
+ * Reports the copies of data in {@code member/set-aside}, in the log and as metrics, until they are deleted. It scans
+ * in the background, so a metrics scrape never waits for the disk.
+ */
 public final class KeptCopiesMonitor implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(KeptCopiesMonitor.class);
@@ -38,7 +41,6 @@ public final class KeptCopiesMonitor implements AutoCloseable {
         var unused = scanner.scheduleWithFixedDelay(this::scan, SCAN_SECONDS, SCAN_SECONDS, TimeUnit.SECONDS);
     }
 
-    /** The size of the files in these directories. */
     public static long sizeBytes(List<Path> directories) throws IOException {
         long sum = 0;
         for (Path directory : directories.stream().filter(Files::exists).toList()) {

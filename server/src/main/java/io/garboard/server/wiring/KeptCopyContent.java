@@ -28,14 +28,14 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
- * What a kept copy holds.
+ * A summary of a kept copy: data that a member has set aside instead of deleting it.
  *
- * @param revision of its backend, which its WAL may go beyond; 0 if unknown
+ * @param revision the revision of the copy's backend, or 0 if unknown; its WAL may have later writes
  * @param unknown why the revision is unknown; otherwise empty
  */
 public record KeptCopyContent(Instant lastWritten, long revision, String unknown) {
 
-    /** For a member that runs on the same volume. */
+    /** Disk space to leave free for a member that runs on the same volume. */
     private static final long RESERVE_BYTES = 256L << 20;
 
     public static KeptCopyContent of(KeptCopy copy, ConfiguredBackends backends) throws IOException {
@@ -56,7 +56,7 @@ public record KeptCopyContent(Instant lastWritten, long revision, String unknown
                 + (revision > 0 ? ", backend at revision " + revision : ", revision unknown: " + unknown);
     }
 
-    /** Opening a backend writes to it, and this may be the last copy, so a temporary duplicate is opened. */
+    /** Reads the revision from a temporary duplicate: opening a backend writes to it, and this may be the last copy. */
     private static long revision(DataDir dir, ConfiguredBackends backends)
             throws IOException, StorageException, ConfigException {
         DirState state = DirState.inspect(dir);

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The only class that knows all the parts: storage, member, the way to the others, API. */
+/** Builds a running server from its parts: the backend, the Raft member, the peer network and the client API. */
 public final class MemberAssembly implements ServerAssembly {
 
     private static final Logger LOG = LoggerFactory.getLogger(MemberAssembly.class);
@@ -52,7 +52,7 @@ public final class MemberAssembly implements ServerAssembly {
     }
 
     /**
-     * The earlier this is called, the more of the network library is there when {@link #start} needs it.
+     * Creates the assembly, and starts loading Armeria in the background. Call it early, to shorten {@link #start}.
      *
      * @param crypto whether TLS or encryption is going to be used
      */
@@ -60,7 +60,7 @@ public final class MemberAssembly implements ServerAssembly {
         return new MemberAssembly(WarmUp.start(crypto));
     }
 
-    /** Asks a member who belongs to its cluster, as members ask each other. */
+    /** Requests the member list from {@code peerUrl} over the peer protocol, and discards the response. */
     public static void ask(String peerUrl) throws IOException {
         var unused = new RemoteMembers(null).ask(List.of(peerUrl), ASK_MILLIS);
     }
@@ -135,7 +135,7 @@ public final class MemberAssembly implements ServerAssembly {
                     managed == null ? null : managed::readiness,
                     kubernetes);
             health.add(new ConnectionCheck(proxy.rejections()));
-            // Probes must find a member that waits for a majority, however long that takes.
+            // Start the metrics listener first: probes must reach a member however long it waits for a quorum.
             proxy.startMetrics();
             if (managed != null) {
                 managed.awaitServing();
@@ -167,14 +167,13 @@ public final class MemberAssembly implements ServerAssembly {
     }
 
     /**
-     * A member that is alone elects itself as soon as its log is read. Others wait for a majority, however long that
-     * takes, and for what they missed.
+     * Blocks, without a timeout, until the member can serve. A single member elects itself once it has read its WAL.
+     * Any other member must wait for a quorum, and catch up with the leader.
      */
     private static void awaitReady(RaftMember member) throws InterruptedException {
         CompletableFuture<Void> ready = new CompletableFuture<>();
         for (int attempt = 0; !ready.isDone(); attempt++) {
-            // A request that was sent before the member had its data is answered only by its timeout, so the next one
-            // does not wait for that.
+            // Attempts overlap, because a request sent before the member had its data completes only by timing out.
             boolean logs = attempt % READY_ATTEMPTS_PER_LOG == 0;
             var unused = member.ready().whenComplete((nothing, failure) -> {
                 if (failure == null) {
@@ -186,7 +185,7 @@ public final class MemberAssembly implements ServerAssembly {
             try {
                 ready.get(READY_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
             } catch (ExecutionException | TimeoutException e) {
-                // The next attempt follows.
+                // Not ready yet: retry.
             }
         }
     }
@@ -229,7 +228,7 @@ public final class MemberAssembly implements ServerAssembly {
         }
     }
 
-    /** A member and its API, closed in the right order: first no more requests, then the log, then the engine. */
+    /** A running member and its API. Closing stops the API first, then the WAL, then the backend. */
     private static final class AssembledServer implements RunningServer {
 
         private final @Nullable SelfManagement managed;
@@ -272,7 +271,7 @@ public final class MemberAssembly implements ServerAssembly {
             }
         }
 
-        /** First, so that a SIGKILL during a long drain costs no election. */
+        /** Transfers the leadership. Called before draining, so that a SIGKILL during the drain causes no election. */
         private void handOver() throws InterruptedException {
             try {
                 member.handOver().get(HAND_OVER_MILLIS, TimeUnit.MILLISECONDS);

@@ -51,7 +51,7 @@ record MemberStarter(
     record Started(RaftMember member, MetricsRegistry metrics, StateMachineStorageProvider backend) {}
 
     /**
-     * Tries plans until the member starts, or fails for another reason than its data.
+     * Starts the member, and retries with the next startup plan after each data failure that it can recover from.
      *
      * @param managed null without {@code --self-managed}
      */
@@ -74,13 +74,16 @@ record MemberStarter(
         }
     }
 
-    /** Empty if the flag has its default, which says nothing about where the member is. */
+    /** Returns {@code --initial-advertise-peer-urls}, or an empty list for its default, which is no real address. */
     List<String> advertisedUrls() {
         List<String> urls = config.initialCluster().advertisedPeerUrls();
         return urls.equals(List.of("http://localhost:2380")) ? List.of() : urls;
     }
 
-    /** Keeps clients and probes away until a cluster that misses this member has had time to call. */
+    /**
+     * Completes the start of a member that is not self-managed. One that may have lost its disk waits before it serves
+     * clients and probes, so that its former cluster has time to contact it.
+     */
     private Started settle(Started started) throws IOException, InterruptedException {
         RaftMember member = started.member();
         try {
@@ -110,7 +113,7 @@ record MemberStarter(
 
     private Started start(Startup.Plan plan, Supplier<@Nullable ManagedStatus> status, RemovalListener removal)
             throws StartException, InterruptedException {
-        // Meanwhile the network library is loaded, which the storage does not need.
+        // Open the storage first: it does not need Armeria, which is still loading in the background.
         MemberStorage storage = openStorage(plan);
         StateMachineStorageProvider backend = host.backend(plan.backend());
         MetricsRegistry metrics;
@@ -145,7 +148,7 @@ record MemberStarter(
         host.health().watch(network);
         MemberSoftware software = new MemberSoftware(Version.current().garboard(), backend.name());
         try {
-            // From here on the storage is the member's, which closes it if it cannot start.
+            // The member takes ownership of the storage, and closes it if the start fails.
             RaftMember member = RaftMember.start(
                     memberConfig,
                     MemberEnvironment.system().with(network, removal).running(software),

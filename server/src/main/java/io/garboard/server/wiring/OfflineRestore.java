@@ -8,7 +8,7 @@ import io.garboard.server.launch.DataDirectory;
 import io.garboard.server.plugin.BackendCatalog;
 import java.io.IOException;
 
-/** Gives the restore commands the backends and the identity that a member's flags name. */
+/** Sets up the restore commands with the backends and the cluster identity that a member's flags specify. */
 public final class OfflineRestore {
 
     private OfflineRestore() {}

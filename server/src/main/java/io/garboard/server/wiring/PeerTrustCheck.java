@@ -16,10 +16,10 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Reports a peer port that admits the certificates of clients whom authentication restricts. Confined to one thread. */
+/** Reports that client certificates can bypass authentication through the peer port. Confined to one thread. */
 final class PeerTrustCheck implements Check {
 
-    /** Checks run every second, and CA files seldom change. */
+    /** The number of runs between reads of the CA files. The check runs every second, and the files seldom change. */
     private static final int RUNS_A_READ = 60;
 
     private final @Nullable TlsConfig clients;
@@ -54,7 +54,7 @@ final class PeerTrustCheck implements Check {
         }
     }
 
-    /** A renewed CA has another certificate for the same key. */
+    /** Returns the CAs' public keys. Keys are compared because a renewed CA has a new certificate for the same key. */
     private static List<PublicKey> keys(@Nullable Path caFile) {
         try {
             return caFile == null
@@ -63,7 +63,7 @@ final class PeerTrustCheck implements Check {
                             .map(X509Certificate::getPublicKey)
                             .toList();
         } catch (IOException e) {
-            // The listener reports a file that it cannot reload.
+            // The TLS listener already reports a CA file that cannot be read.
             return List.of();
         }
     }

@@ -28,9 +28,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Tries what could fail the start after an import or a backend conversion, before either changes the data: a failed start is
- * followed by the old image or flags, which need the old data. The backend and its options are tried by making the copy. Every other
- * start tries its ports and TLS files, so that one that fails on them has not bootstrapped a cluster.
+ * Checks the configuration before an import or a backend conversion changes the data. After a failed start, operators
+ * go back to the old image or flags, which need the old data. The backend and its options are tested by copying the
+ * data. Every other start checks its ports and TLS files, so that it fails before bootstrapping a cluster.
  */
 final class Preflight {
     static final WalIdentity ANY_MEMBER = new WalIdentity(1, 1);
@@ -47,14 +47,14 @@ final class Preflight {
         }
     }
 
-    /** Everything but the ports and TLS files. {@code garboard preflight} runs this too, beside the running etcd. */
+    /** Checks all settings but ports and TLS files. {@code garboard preflight} also calls this while etcd runs. */
     static void checkSettings(ServerConfig config) throws StartException, IOException {
         var unused = member(config);
         checkEncryption(config);
         BackupWiring.open(config.backupConfig(), config.pluginDir()).close();
     }
 
-    /** @param loadsTls whether the TLS files are parsed, which needs the network library, and not only looked for */
+    /** @param loadsTls whether to parse the TLS files, which needs Netty, or only check that they are readable */
     static void checkNetwork(ServerConfig config, boolean loadsTls) throws IOException {
         config.proxy().generateCertificates();
         ProxyConfig api = config.proxy().api();
@@ -65,7 +65,7 @@ final class Preflight {
         checkListeners(api, peers);
     }
 
-    /** The error names the flag. */
+    /** Loads the TLS files. If one is invalid, the error names its flag. */
     static void checkTlsFiles(ServerConfig config) throws IOException {
         try {
             checkTls(config.proxy().api(), config.proxy().peers(ANY_MEMBER));
@@ -80,7 +80,7 @@ final class Preflight {
         }
     }
 
-    /** @param inUseBytes of the copy that is about to replace the data */
+    /** Fails if the imported data, of size {@code inUseBytes}, would already fill the backend quota. */
     static void checkQuota(ServerConfig config, long inUseBytes) throws IOException {
         long quotaBytes = member(config).quotaBytes();
         if (quotaBytes >= 0 && inUseBytes >= quotaBytes) {
@@ -93,7 +93,7 @@ final class Preflight {
         return config.core().member(ANY_MEMBER, config.core().cluster(), config.dataDir());
     }
 
-    /** A member starts without its key service, but does not become ready. */
+    /** Wraps and unwraps a test key. Without a working key service, a member would start but not become ready. */
     private static void checkEncryption(ServerConfig config) throws StartException, IOException {
         KeyServiceCatalog catalog = EncryptionWiring.keyServices(config.encryptionConfig(), config.pluginDir());
         EncryptionConfig encryption = EncryptionWiring.read(
@@ -118,7 +118,7 @@ final class Preflight {
         }
     }
 
-    /** All are bound at once, so that two flags with one port are found too. */
+    /** Binds all listen URLs at the same time, which also detects two flags that use the same port. */
     private static void checkListeners(ProxyConfig api, PeerConfig peers) throws IOException {
         List<ServerSocketChannel> bound = new ArrayList<>();
         try {
@@ -156,7 +156,7 @@ final class Preflight {
         }
     }
 
-    /** A file that is there already is replaced, as the listener would do. */
+    /** Tests that a Unix socket can be bound. Deletes an existing file first, as the real listener does. */
     private static void bindUnix(Path file) throws IOException {
         Files.deleteIfExists(file);
         try (ServerSocketChannel socket = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {

@@ -34,8 +34,8 @@ import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 
 /**
- * A temporary data directory, on which a member runs alone and without a network for as long as a snapshot takes. Only a running
- * member applies its WAL. Closing deletes the directory.
+ * A temporary data directory in which a single member runs, without a network, just long enough to take a snapshot.
+ * This is needed because only a running member applies its WAL. Closing deletes the directory.
  */
 public final class ScratchMember implements AutoCloseable {
 
@@ -53,7 +53,7 @@ public final class ScratchMember implements AutoCloseable {
         dir = DataDirectory.at(directory, null);
     }
 
-    /** The backends for the server's flags {@code --plugin-dir} and {@code --backend-option}. */
+    /** Returns the backends as configured by the given {@code --plugin-dir} and {@code --backend-option} flags. */
     public static ConfiguredBackends backends(List<String> backendFlags) throws IOException {
         return OfflineRestore.backends(config(Path.of("."), backendFlags));
     }
@@ -77,7 +77,7 @@ public final class ScratchMember implements AutoCloseable {
         return dir;
     }
 
-    /** A state that was opened from this file stays readable after {@link #close}. */
+    /** Returns the snapshot's path. A {@link SavedState} opened from it stays readable after {@link #close}. */
     Path snapshotFile() {
         return directory.resolve("snapshot.db");
     }
@@ -86,7 +86,7 @@ public final class ScratchMember implements AutoCloseable {
         var unused = startup().prepare();
     }
 
-    /** The state after the last entry in the WAL. */
+    /** Starts the member, applies its whole WAL, and returns a snapshot of the result. */
     public SavedState snapshot() throws IOException {
         Path file = snapshotFile();
         try (RaftMember member = start();
@@ -112,12 +112,12 @@ public final class ScratchMember implements AutoCloseable {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException();
         }
-        // The plain copy needs the room.
+        // Free the disk space, which the caller needs for the exported copy of the snapshot.
         dir.disk().deleteTree(dir.path(Name.MEMBER));
         return SavedState.open(file, false);
     }
 
-    /** A long replay outlasts a request's timeout. */
+    /** Waits until the WAL is applied. Retries while there is progress, as a long replay exceeds a request timeout. */
     private static void awaitReplay(RaftMember member) throws IOException, InterruptedException {
         while (true) {
             long appliedIndex = member.membership().status().appliedIndex();
@@ -134,7 +134,7 @@ public final class ScratchMember implements AutoCloseable {
         }
     }
 
-    /** Commands have no log. */
+    /** Deletes the directory and halts. Reports the reason as a warning, since logging is off in CLI commands. */
     private void halt(String reason, Throwable cause) {
         warnings.accept(reason + ": use another member, or the backups");
         try {

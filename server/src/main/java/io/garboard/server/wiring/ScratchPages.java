@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Until it is closed, drops the open files of a scratch directory from the page cache, so that they do not evict the member's data.
- * It goes by file descriptor, which covers every engine, and files that are already unlinked.
+ * Until closed, drops the open files of a scratch directory from the page cache, so that they do not evict the member's
+ * data. It finds the files by descriptor, which works for every backend and for unlinked files.
  */
 final class ScratchPages implements AutoCloseable {
 
@@ -28,10 +28,10 @@ final class ScratchPages implements AutoCloseable {
     private static final int POSIX_FADV_DONTNEED = 4;
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /** With thousands of connections a pass takes longer; this keeps it to a twentieth of a core. */
+    /** The ratio of pause to scan time. Limits scans to 5 % of a core when thousands of connections slow them. */
     private static final int PAUSE_FACTOR = 20;
 
-    /** Bound to the C library by name. */
+    /** The C library's functions, which JNR-FFI binds by method name. */
     public interface Libc {
         int posix_fadvise(int descriptor, @off_t long offset, @off_t long length, int advice);
     }
@@ -43,7 +43,10 @@ final class ScratchPages implements AutoCloseable {
 
     private @Nullable Thread thread;
 
-    /** Does nothing if memory holds {@code cachedBytes} beside the heap: reading the files from disk would then only slow the WAL. */
+    /**
+     * Starts dropping pages, unless {@code cachedBytes} fit in memory beside the heap. In that case, rereading the
+     * files from disk would only slow the WAL.
+     */
     ScratchPages(Path directory, long cachedBytes) {
 
         if (Files.isDirectory(DESCRIPTORS)
@@ -68,13 +71,13 @@ final class ScratchPages implements AutoCloseable {
         }
     }
 
-    /** One pass. The kernel keeps dirty and mapped pages, and a later pass gets them. */
+    /** Drops the directory's open files from the page cache. Dirty and mapped pages stay until a later call. */
     static void release(Path directory) throws IOException {
         Path real = directory.toRealPath();
         try (DirectoryStream<Path> descriptors = Files.newDirectoryStream(DESCRIPTORS)) {
             for (Path descriptor : descriptors) {
                 if (isDropped(descriptor, real)) {
-                    // Only a hint, so no harm is done if the number has just been reused.
+                    // posix_fadvise is only a hint, so it is harmless if the descriptor has just been reused.
                     var unused = Loaded.LIBC.posix_fadvise(
                             Integer.parseInt(String.valueOf(descriptor.getFileName())), 0, 0, POSIX_FADV_DONTNEED);
                 }
@@ -85,11 +88,11 @@ final class ScratchPages implements AutoCloseable {
     private static boolean isDropped(Path descriptor, Path directory) {
         try {
             Path file = Files.readSymbolicLink(descriptor);
-            // The hint starts a writeback. For a hash table, that is thousands of small writes ahead of the WAL's.
+            // Skip hash table files: fadvise starts a writeback, whose thousands of small writes would delay the WAL.
             return file.startsWith(directory)
                     && !String.valueOf(file.getFileName()).startsWith(LatestRows.FILE_PREFIX);
         } catch (IOException e) {
-            // Closed meanwhile.
+            // The descriptor was closed after it was listed.
             return false;
         }
     }

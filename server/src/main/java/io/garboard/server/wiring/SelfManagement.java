@@ -33,12 +33,12 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Gives {@link ManagedStartup} and {@link Reconciler} their listeners, connections and thread. */
+/** Provides a self-managed member's {@link ManagedStartup} and {@link Reconciler} with networking and a thread. */
 final class SelfManagement implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(SelfManagement.class);
 
-    /** The chart allows a Pod three minutes to stop. */
+    /** The timeout for leaving the cluster. The Helm chart gives a Pod three minutes to stop. */
     private static final long LEAVE_SECONDS = 150;
 
     private final MemberStarter starter;
@@ -74,7 +74,7 @@ final class SelfManagement implements AutoCloseable {
         host.health().add(this::check);
     }
 
-    /** Waits for as long as the member may not start. */
+    /** Blocks until the member may start, and returns its startup plan. Serves probes and peers meanwhile. */
     Startup.Plan awaitPlan() throws IOException, InterruptedException {
         Startup.Plan plan = startup.next(null);
         if (plan != null) {
@@ -90,7 +90,7 @@ final class SelfManagement implements AutoCloseable {
         return server.hold(this::readiness, metrics, () -> server.await(startup));
     }
 
-    /** Made on demand: a single member never asks anybody. */
+    /** Returns the client that queries the other members. Created lazily, since a single member never needs it. */
     private PeerSurveys surveys() throws IOException {
         if (surveys == null) {
             surveys = new PeerSurveys(config.proxy().peerTls());
@@ -159,12 +159,11 @@ final class SelfManagement implements AutoCloseable {
         return running != null && running.mayBackUp();
     }
 
-    /** Returns once clients may be served. */
     void awaitServing() throws InterruptedException {
         serving.await();
     }
 
-    /** Returns once the member has left its cluster, if {@code --leave-file} asks for that. */
+    /** If {@code --leave-file} tells the member to leave its cluster, blocks until it has left or that times out. */
     void leave() throws InterruptedException {
         if (departure.begin() && restarting.compareAndSet(false, true)) {
             LOG.info("leaving the cluster before stopping");
@@ -193,7 +192,7 @@ final class SelfManagement implements AutoCloseable {
         return running == null ? null : running.ignoredSetting();
     }
 
-    /** Why the member is not ready; empty if this part has no objection. */
+    /** Returns why self-management considers the member not ready, or an empty string if it is ready. */
     String readiness() {
         Waiting waiting = waiting();
         if (waiting != null) {

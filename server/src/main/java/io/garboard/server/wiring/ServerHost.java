@@ -100,9 +100,9 @@ final class ServerHost implements Startup.Host, StoreBackups.Host {
         }
     }
 
-    /** After {@link #prepare}: fails on a port or a TLS file before the start records a member list. */
+    /** Checks the ports and TLS files before the start records a member list. Call after {@link #prepare}. */
     void checkNetwork() throws StartException, InterruptedException {
-        // After a long import or conversion, this process holds some of the ports itself.
+        // An import or conversion has already checked the ports, and this process may now hold some of them.
         if (checked) {
             return;
         }
@@ -192,7 +192,7 @@ final class ServerHost implements Startup.Host, StoreBackups.Host {
         void run() throws IOException;
     }
 
-    /** Checks the configuration first, and keeps the kubelet and systemd waiting meanwhile. */
+    /** Checks the configuration, then runs an import or conversion without the kubelet or systemd timing out. */
     private void change(Supplier<String> activity, Change change) throws IOException {
         try {
             warmUp.await();

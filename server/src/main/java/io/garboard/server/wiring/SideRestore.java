@@ -8,10 +8,10 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Limits a restore that runs beside a member: the self-test, and the staging of a restore setting. */
+/** Limits the memory and disk that a restore uses beside a running member: a restore test or a staged restore. */
 final class SideRestore {
 
-    /** Two WAL segments. */
+    /** Disk space to leave free for the running member's WAL: two segments. */
     private static final long WAL_BYTES = 128L << 20;
 
     private SideRestore() {}
@@ -21,9 +21,9 @@ final class SideRestore {
     }
 
     /**
-     * One at a time, since the heap has room for only one.
+     * Runs a restore task. Tasks run one at a time, since the heap has room for only one.
      *
-     * @param scratch where the task writes, which must not evict the member's data from the page cache
+     * @param scratch the task's working directory, whose files must not evict the member's data from the page cache
      */
     static synchronized <T> T run(DataDirectory data, Path scratch, Task<T> task) throws IOException {
         long sizeBytes = KeptCopiesMonitor.sizeBytes(List.of(data.dir().path(Name.STORAGE)));

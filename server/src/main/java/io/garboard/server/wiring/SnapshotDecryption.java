@@ -15,13 +15,13 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Writes a copy of a snapshot that etcd serves: without ciphertext, whether a member or a proxy in front of it encrypted the values. */
+/** Writes a decrypted copy of a snapshot for etcd, whether a member or a proxy encrypted its values. */
 public final class SnapshotDecryption {
 
     /**
-     * Where the keys are, if any value is encrypted.
+     * The configuration of the key service, needed only if a value is encrypted.
      *
-     * @param keepsProxies whether what a proxy has encrypted stays so
+     * @param keepsProxies whether values that a proxy has encrypted stay encrypted
      */
     public record Keys(
             @Nullable Path encryptionConfig, @Nullable Path pluginDir, boolean keepsProxies) {}
@@ -46,7 +46,7 @@ public final class SnapshotDecryption {
     }
 
     /**
-     * Returns the number of values decrypted.
+     * Writes the decrypted copy to {@code target}, and returns the number of values decrypted.
      *
      * @throws IOException if any value cannot be decrypted; {@code target} is then not created
      */
@@ -62,7 +62,7 @@ public final class SnapshotDecryption {
             SnapshotDecryption decryption = new SnapshotDecryption(
                     snapshot, proxyStates, keys.keepsProxies, opened == null ? null : opened.editor());
             snapshot.copy(target, decryption::rewrite);
-            // The copy makes two passes, the first to size the file.
+            // Each value was counted twice: the copy makes two passes, the first to size the file.
             return decryption.decrypted / 2;
         }
     }
@@ -70,7 +70,7 @@ public final class SnapshotDecryption {
     private byte[] rewrite(byte[] stored) throws IOException {
         KeyValue row = withoutMembersLayer(stored);
         if (proxies != null && row.getKey().equals(ProxyKeys.ENCRYPTION)) {
-            // An empty state. Otherwise proxies would take the restored values for encrypted, and leave them in clear.
+            // Clear the proxies' state, or they would assume the restored values are encrypted and leave them in clear.
             return row.toBuilder().clearValue().build().toByteArray();
         }
         KeyValue plain = proxies == null ? row : proxies.decrypt(row);

@@ -122,7 +122,10 @@ public record StoppedMemberReader(ConfiguredBackends backends) implements Stoppe
         }
     }
 
-    /** Null if the WAL is ignored, or corrupt. A start repairs such a WAL without a loss, or fails. */
+    /**
+     * Returns the position of the WAL's last entry, or null if the WAL is ignored or corrupt. Starting a member on a
+     * corrupt WAL either repairs it without loss, or fails.
+     */
     private static @Nullable LogPosition lastEntry(
             DirState original, DirState copy, LogPosition applied, Purpose purpose, Consumer<String> warnings)
             throws IOException {

@@ -32,14 +32,14 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Restores into an engine of the member's kind, in its data directory, and deletes that again. Only reads from the
- * store.
+ * Tests a backup by restoring it into a temporary backend of the member's type, inside its data directory. Never writes
+ * to the backup store.
  */
 record TestRestoration(
         ServerConfig config, DataDirectory data, Engines engines, BackupStore store, EncryptionWiring encryption)
         implements TestRestore.Restorer {
 
-    /** An engine, a file as it is unpacked, and something to spare for the member itself. */
+    /** Space needed, in multiples of the data size: the restored backend, an unpacked backup file, and a reserve. */
     static final int ROOM_FACTOR = 3;
 
     @Override
@@ -75,7 +75,7 @@ record TestRestoration(
                 }
             }
         } catch (IOException | UncheckedIOException e) {
-            // The deletion frees the rest, and this is no fault of the backup.
+            // Deleting the directory frees the remaining space. This failure must not fail the backup's test.
         }
     }
 
@@ -88,7 +88,7 @@ record TestRestoration(
             try {
                 return rows.plain(row);
             } catch (UnreadableRowException e) {
-                // The original text names the Secret, and this one is logged.
+                // Replace the message: the original names the Secret, and this exception is logged.
                 throw new UnreadableRowException(e.error(), "a restored value cannot be decrypted");
             }
         };

@@ -9,10 +9,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A TLS file of a member, with the names by which an operator knows it.
+ * A TLS file of a member, with its flag and its labels in the TLS metrics.
  *
- * @param use as the label of the TLS metrics
- * @param kind likewise, as their label {@code file}
+ * @param use the value of the label {@code use}, such as client or peer
+ * @param kind the value of the label {@code file}: certificate, key, ca or crl
  */
 record TlsFile(String flag, String use, String kind, Path path) {
 

@@ -27,7 +27,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Puts a proxy in front of an etcd together: the same front as a member's, with the etcd in the member's place. */
+/** Builds {@code garboard proxy}: a member's client API, backed by an upstream etcd instead of a local member. */
 public final class UpstreamAssembly implements ProxyProcess.Assembly {
 
     private static final Logger LOG = LoggerFactory.getLogger(UpstreamAssembly.class);
@@ -39,7 +39,7 @@ public final class UpstreamAssembly implements ProxyProcess.Assembly {
         this.warmUp = warmUp;
     }
 
-    /** As {@link MemberAssembly#warmingUp}. */
+    /** Creates the assembly, and starts loading Armeria and, if {@code crypto}, the cryptography in the background. */
     public static UpstreamAssembly warmingUp(boolean crypto) {
         return new UpstreamAssembly(WarmUp.start(crypto));
     }
@@ -105,7 +105,7 @@ public final class UpstreamAssembly implements ProxyProcess.Assembly {
         return new Versions(upstream.version(), upstream.clusterVersion(), upstream.clusterVersion());
     }
 
-    /** What was started, to be closed in the opposite order. */
+    /** The started components, which are closed in reverse order. */
     private static final class Parts {
 
         private final Deque<AutoCloseable> parts = new ArrayDeque<>();

@@ -30,8 +30,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stands in for a member whose start does not finish at once: it answers probes, the other members, {@code garboard status} and the
- * console. Each listener is closed when the member takes its port. Thread-safe.
+ * Stands in for a member whose start takes long: it responds to probes, the other members, {@code garboard status} and
+ * the console. Each listener is closed when the member needs its port. Thread-safe.
  */
 final class WaitingServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(WaitingServer.class);
@@ -56,8 +56,8 @@ final class WaitingServer implements AutoCloseable {
         T run() throws IOException;
     }
 
-    /** Keeps the kubelet and systemd waiting while the work runs. */
-    @SuppressWarnings("try") // the resources are only held
+    /** Runs {@code work} while serving the kubelet's probes and extending systemd's start timeout. */
+    @SuppressWarnings("try") // the body does not use the resources
     <T> T hold(Supplier<String> readiness, @Nullable MetricsScrape metrics, Work<T> work) throws IOException {
         try (StartTimeoutExtension systemd = new StartTimeoutExtension(System.getenv("NOTIFY_SOCKET"));
                 StartupProbes probes = new StartupProbes(flags.api(), readiness, metrics)) {
@@ -65,7 +65,7 @@ final class WaitingServer implements AutoCloseable {
         }
     }
 
-    /** Asks the other members, and answers them, for as long as the waiter needs. */
+    /** Polls the other members, and responds to their status requests, until {@code waiter} returns a result. */
     <T> T await(Waiter<T> waiter) throws IOException {
         try (WaitingPeerListener listener =
                         new WaitingPeerListener(flags.peers(NO_MEMBER), waiter::status, waiter::contacted);
@@ -88,7 +88,7 @@ final class WaitingServer implements AutoCloseable {
         }
     }
 
-    /** From now on the member can ask its peers, and knows whether authentication is on. */
+    /** Serves the overview from the started member's console, which can query peers and enforce authentication. */
     void use(ConsoleService started) {
         console = started;
     }

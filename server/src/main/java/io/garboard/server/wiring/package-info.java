@@ -1,4 +1,4 @@
-/** Finds out who the member is, and joins storage, member, encryption and API. */
+/** Determines the member's identity, and wires together its storage, Raft member, encryption and API. */
 @NullMarked
 package io.garboard.server.wiring;
 

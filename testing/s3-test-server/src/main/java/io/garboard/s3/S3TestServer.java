@@ -10,18 +10,15 @@ import org.gaul.s3proxy.nio2blob.FilesystemNio2BlobStore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Speaks S3 on loopback, and keeps one bucket in a directory: objects are files there. It can go away, and come back
- * under the same address with all that it had. Confined to one thread.
+ * An S3 server on loopback that stores one bucket as files in a directory. It can be stopped, and restarted at the same
+ * address with the same data. Confined to one thread.
  */
 public final class S3TestServer implements AutoCloseable {
 
-    /** The name of the bucket. */
     public static final String BUCKET = "backups";
 
-    /** Who may come in. */
     public static final String ACCESS_KEY = "test-access";
 
-    /** With this. */
     public static final String SECRET_KEY = "test-secret";
 
     private final Path directory;
@@ -36,12 +33,12 @@ public final class S3TestServer implements AutoCloseable {
         this.password = password;
     }
 
-    /** Starts one over HTTP. */
+    /** Starts a server that uses plain HTTP. */
     public static S3TestServer start(Path directory) throws IOException {
         return started(new S3TestServer(directory, null, ""));
     }
 
-    /** Starts one over HTTPS, with a key and its certificate from a PKCS#12 file. */
+    /** Starts a server that uses HTTPS, with the key and certificate from a PKCS#12 file. */
     public static S3TestServer startTls(Path directory, Path keyStore, String password) throws IOException {
         return started(new S3TestServer(directory, keyStore, password));
     }
@@ -52,17 +49,16 @@ public final class S3TestServer implements AutoCloseable {
         return server;
     }
 
-    /** Where the objects are. */
+    /** Returns the directory that holds the bucket's objects. */
     public Path bucket() {
         return directory.resolve(BUCKET);
     }
 
-    /** Where it is reached. */
     public URI endpoint() {
         return URI.create((keyStore == null ? "http" : "https") + "://127.0.0.1:" + port);
     }
 
-    /** Comes back. */
+    /** Starts the server again after {@link #stop}, on the same port. */
     public void start() throws IOException {
         S3Proxy.Builder builder = S3Proxy.builder()
                 .blobStore(new FilesystemNio2BlobStore(directory.toString()))
@@ -84,7 +80,7 @@ public final class S3TestServer implements AutoCloseable {
         proxy = started;
     }
 
-    /** Goes away. */
+    /** Stops the server, and keeps its data. */
     public void stop() {
         S3Proxy running = proxy;
         proxy = null;

@@ -13,10 +13,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 
-/** The entry point of the benchmark: 0 if all ran, 1 if something failed, 2 for a wrong command line. */
+/** The benchmark's entry point. Exits with 0 on success, 1 on a failure, and 2 for an invalid command line. */
 public final class BenchMain {
 
-    /** The system property by which the launcher says where it is. */
+    /** The system property in which the launcher script passes its own path. */
     private static final String LAUNCHER = "garboard.launcher";
 
     private BenchMain() {}

@@ -4,13 +4,13 @@ import io.garboard.bench.server.ServerKind;
 import java.util.List;
 
 /**
- * What the command line says.
+ * The benchmark's parsed command line.
  *
- * @param servers the one in question, and perhaps one to compare with
- * @param workloads names; empty for all
- * @param inFlight empty for those that each workload has by default
- * @param directory where the servers' fresh directories go
- * @param jsonFile empty for none; likewise the other files
+ * @param servers the server under test, optionally followed by one to compare with
+ * @param workloads the names of the workloads to run; empty for all
+ * @param inFlight the numbers of concurrent requests; empty for each workload's defaults
+ * @param directory where the servers' data directories are created
+ * @param jsonFile the JSON report's path; like the other report paths, empty for no report
  */
 record BenchOptions(
         boolean help,

@@ -18,7 +18,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Runs what the options say. */
+/** Runs the selected workloads against the selected servers. */
 final class Benchmark {
 
     private final BenchOptions options;
@@ -29,7 +29,6 @@ final class Benchmark {
         this.progress = progress;
     }
 
-    /** All comparisons, in the order of the workloads. */
     List<Comparison> run() throws IOException, InterruptedException {
         List<Comparison> comparisons = new ArrayList<>();
         for (Workload workload : Workloads.all()) {
@@ -53,8 +52,8 @@ final class Benchmark {
     }
 
     /**
-     * Starts one member of each server, unmeasured, so that what is to be built is built, once, and what is broken is
-     * known. Returns versions.
+     * Starts one member of each server before measuring, so that any build happens only once and a broken server fails
+     * early. Returns the servers' versions by name.
      */
     Map<String, String> rehearse() throws IOException, InterruptedException {
         Map<String, String> versions = new LinkedHashMap<>();
@@ -73,10 +72,10 @@ final class Benchmark {
                 : Cluster.start(kind, members, options.tls(), Path.of(options.directory()));
     }
 
-    /** A B A B, each on a fresh directory, so that drift of the machine meets both alike. */
+    /** Alternates between the servers, each run on fresh data, so that drift in machine speed affects both equally. */
     private List<Comparison> compare(Workload workload, int inFlight, int valueSizeBytes)
             throws IOException, InterruptedException {
-        // For each part, for each server, its runs.
+        // The runs, by workload part and then by server.
         Map<String, List<List<Figures>>> parts = new LinkedHashMap<>();
         for (int run = 0; run < options.runs(); run++) {
             for (int server = 0; server < options.servers().size(); server++) {

@@ -10,7 +10,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** What a benchmark ran on: figures without it say nothing. */
+/** Describes the machine and the settings of a benchmark run, for the reports. */
 final class Environment {
 
     private Environment() {}
@@ -31,7 +31,7 @@ final class Environment {
         return environment;
     }
 
-    /** As the first member tells it. */
+    /** Returns the version that the first member reports. */
     static String version(Servers servers) throws IOException {
         return Probe.status(servers).getVersion();
     }

@@ -3,7 +3,6 @@ package io.garboard.bench.cli;
 import io.garboard.bench.workload.Workload;
 import io.garboard.bench.workload.Workloads;
 
-/** What {@code --help} prints. */
 final class HelpText {
 
     private static final String FLAGS = """

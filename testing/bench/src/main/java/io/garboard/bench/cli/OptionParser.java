@@ -78,7 +78,7 @@ final class OptionParser {
     /**
      * Parses a command line.
      *
-     * @param launcher the command of the server in question unless {@code --server} names another
+     * @param launcher the path of Garboard's launcher, which starts the server unless {@code --server} names another
      * @throws IllegalArgumentException with a message for the user
      */
     static BenchOptions parse(List<String> arguments, String launcher) {

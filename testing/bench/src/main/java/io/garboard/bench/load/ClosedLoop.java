@@ -10,10 +10,10 @@ import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a fixed number of unary calls in flight: each slot sends its next request when its last one is answered.
+ * Keeps a fixed number of unary calls in flight: each slot sends its next request when its last one completes.
  *
- * <p>One thread does everything, so latencies include the client's own queueing; its processor time is reported beside the
- * server's.
+ * <p>One thread does everything, so latencies include the client's own queueing. The reports show the client's CPU time
+ * beside the server's.
  */
 public final class ClosedLoop implements CallListener, AutoCloseable {
 
@@ -33,7 +33,7 @@ public final class ClosedLoop implements CallListener, AutoCloseable {
     private boolean recording;
     private @Nullable String failure;
 
-    /** Connects; {@code connections} are spread over the servers in turn, and slots over the connections. */
+    /** Opens the connections, assigning them round-robin to the servers, and the slots round-robin to them. */
     public ClosedLoop(
             List<InetSocketAddress> servers,
             @Nullable SSLContext tls,
@@ -58,7 +58,7 @@ public final class ClosedLoop implements CallListener, AutoCloseable {
         }
     }
 
-    /** Runs until {@code durationNanos} have passed and every call is answered. */
+    /** Sends calls for {@code durationNanos}, waits for those in flight, and returns the measurements. */
     public LoadResult run(long durationNanos) throws IOException {
         begin();
         finish(System.nanoTime() + durationNanos);
@@ -70,7 +70,7 @@ public final class ClosedLoop implements CallListener, AutoCloseable {
         beginOperations(Long.MAX_VALUE);
     }
 
-    /** Starts recording a run of {@code operations} calls, which the caller drives. */
+    /** Starts recording a run of {@code operations} calls, which the caller drives by {@link #step}. */
     public void beginOperations(long operations) {
         recording = true;
         completed = 0;
@@ -79,12 +79,12 @@ public final class ClosedLoop implements CallListener, AutoCloseable {
         fill(operations);
     }
 
-    /** Whether no call is open. */
+    /** Returns whether no call is in flight. */
     public boolean isIdle() {
         return open == 0;
     }
 
-    /** One round: sends, waits up to {@code timeoutMillis} for answers, sends again. */
+    /** Sends queued requests, waits up to {@code timeoutMillis} for responses, and sends the next requests. */
     public void step(long timeoutMillis) throws IOException {
         client.poll(timeoutMillis);
         if (failure != null) {
@@ -92,7 +92,7 @@ public final class ClosedLoop implements CallListener, AutoCloseable {
         }
     }
 
-    /** Drives the run that was begun until the deadline, and until every call is answered. */
+    /** Continues the current run until the deadline, then waits for the calls in flight. */
     public void finish(long deadlineNanos) throws IOException {
         long timeout = Math.max(deadlineNanos, System.nanoTime()) + ANSWER_TIMEOUT_NANOS;
         while (open > 0) {
@@ -107,7 +107,6 @@ public final class ClosedLoop implements CallListener, AutoCloseable {
         }
     }
 
-    /** What the run came to. */
     public LoadResult result() {
         return LoadResult.of(completed, System.nanoTime() - startNanos, latencies);
     }

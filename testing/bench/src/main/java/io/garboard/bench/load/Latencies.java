@@ -2,7 +2,7 @@ package io.garboard.bench.load;
 
 import org.HdrHistogram.Histogram;
 
-/** Histograms of nanoseconds, up to a minute, to three digits. */
+/** Latency histograms in nanoseconds, with a maximum of one minute and three significant digits. */
 public final class Latencies {
 
     private static final long NANOS_MAX = 60_000_000_000L;
@@ -13,7 +13,7 @@ public final class Latencies {
         return new Histogram(NANOS_MAX, 3);
     }
 
-    /** Records a latency; what is longer than the histogram reaches counts as its end. */
+    /** Records a latency, clamped to the histogram's range. */
     public static void record(Histogram histogram, long nanos) {
         histogram.recordValue(Math.min(Math.max(nanos, 0), NANOS_MAX));
     }

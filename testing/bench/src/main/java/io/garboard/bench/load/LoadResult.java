@@ -2,7 +2,7 @@ package io.garboard.bench.load;
 
 import org.HdrHistogram.Histogram;
 
-/** What a run of load came to, as the client saw it. */
+/** The throughput and latencies of one run, measured at the client. */
 public record LoadResult(
         long operations,
         double operationsPerSecond,

@@ -5,23 +5,21 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * What processes have used so far, read from {@code /proc}.
+ * The cumulative resource usage of one or more processes, read from {@code /proc}.
  *
  * @param cpuSeconds user and system time of all threads
- * @param peakResidentBytes {@code VmHWM}; of several processes the largest
- * @param writtenBytes what they caused to be written to disk
+ * @param peakResidentBytes {@code VmHWM}; for several processes, the maximum
+ * @param writtenBytes the bytes written to disk
  */
 public record ProcessUsage(double cpuSeconds, long peakResidentBytes, long writtenBytes) {
 
-    /** Of no process. */
     public static final ProcessUsage NONE = new ProcessUsage(0, 0, 0);
 
-    /** Of processes that cannot be seen. */
+    /** The usage of processes that cannot be observed, such as those of a remote server. */
     public static final ProcessUsage UNKNOWN = new ProcessUsage(Double.NaN, 0, 0);
 
     private static final double CLOCK_TICKS_PER_SECOND = 100;
 
-    /** Reads that of one process. */
     public static ProcessUsage of(long pid) throws IOException {
         return parse(
                 Files.readString(Path.of("/proc/" + pid + "/stat")),
@@ -29,13 +27,13 @@ public record ProcessUsage(double cpuSeconds, long peakResidentBytes, long writt
                 Files.readString(Path.of("/proc/" + pid + "/io")));
     }
 
-    /** Reads that of this process. */
+    /** Reads the usage of the benchmark's own process. */
     public static ProcessUsage ofClient() throws IOException {
         return of(ProcessHandle.current().pid());
     }
 
     static ProcessUsage parse(String stat, String status, String io) {
-        // The name, in parentheses, may hold anything; utime and stime are fields 14 and 15.
+        // Skip the process name, in parentheses, which may contain spaces. utime and stime are fields 14 and 15.
         String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
         return new ProcessUsage(
                 (Long.parseLong(fields[11]) + Long.parseLong(fields[12])) / CLOCK_TICKS_PER_SECOND,
@@ -52,7 +50,7 @@ public record ProcessUsage(double cpuSeconds, long peakResidentBytes, long writt
                 .orElse(0);
     }
 
-    /** That of these processes and another. */
+    /** Combines two usages: sums the CPU time and the written bytes, and takes the larger peak memory. */
     public ProcessUsage plus(ProcessUsage other) {
         return new ProcessUsage(
                 cpuSeconds + other.cpuSeconds,

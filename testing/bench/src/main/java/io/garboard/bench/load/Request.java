@@ -3,7 +3,7 @@ package io.garboard.bench.load;
 import com.google.protobuf.MessageLite;
 import io.garboard.bench.wire.RpcMethod;
 
-/** An encoded request. Not a record: it holds bytes that nobody may change. */
+/** An encoded request. It is not a record, because a record would expose the mutable byte array. */
 public final class Request {
 
     private final RpcMethod method;
@@ -14,7 +14,7 @@ public final class Request {
         this.message = message;
     }
 
-    /** Takes the bytes as they are. */
+    /** Wraps an encoded message without copying it. */
     public static Request of(RpcMethod method, byte[] message) {
         return new Request(method, message);
     }

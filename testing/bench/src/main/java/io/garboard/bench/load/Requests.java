@@ -1,15 +1,15 @@
 package io.garboard.bench.load;
 
-/** What a {@link ClosedLoop} sends. Called on its thread. */
+/** Supplies the requests of a {@link ClosedLoop}, and validates the responses. Called on the loop's thread. */
 public interface Requests {
 
-    /** The next request of {@code slot}; the one before it is answered. */
+    /** Returns the next request for {@code slot}. The slot's previous request has completed. */
     Request next(int slot);
 
     /**
-     * Looks at a response. A benchmark of wrong answers is worth nothing, so this checks what can be checked cheaply.
+     * Validates a response as far as is cheap, since measuring incorrect responses would be meaningless.
      *
-     * @throws WrongAnswerException if it is not what was asked for
+     * @throws WrongAnswerException if the response does not match the request
      */
     void answered(int slot, byte[] buffer, int offset, int length);
 }

@@ -1,6 +1,6 @@
 package io.garboard.bench.load;
 
-/** A server answered something else than it was asked for. */
+/** Signals that a server's response does not match the request. */
 public final class WrongAnswerException extends RuntimeException {
 
     private static final long serialVersionUID = 1;

@@ -4,13 +4,13 @@ import io.garboard.bench.workload.Figures;
 import java.util.List;
 
 /**
- * The runs of one workload, or of a part of it, on one or two servers.
+ * The runs of one workload, or of one part of it, on one or two servers.
  *
- * @param name of the workload, with a slash and the part if it is one
- * @param valueSizeBytes the size of the values put
- * @param members how many members each server has
- * @param servers the names of the servers, the one in question first
- * @param runs for each server its runs, in order
+ * @param name the workload's name, or {@code workload/part}
+ * @param valueSizeBytes the size of each value that is written
+ * @param members the number of members in each server's cluster
+ * @param servers the servers' names, with the server under test first
+ * @param runs the runs of each server, in order
  */
 public record Comparison(
         String name, int inFlight, int valueSizeBytes, int members, List<String> servers, List<List<Figures>> runs) {
@@ -20,22 +20,22 @@ public record Comparison(
         runs = runs.stream().map(List::copyOf).toList();
     }
 
-    /** Whether there is a second server. */
+    /** Returns whether there is a second server to compare with. */
     public boolean hasOther() {
         return servers.size() > 1;
     }
 
-    /** One figure of one server in all runs. */
+    /** Returns the values of {@code figure} in all runs of the given server. */
     Samples samples(int server, Figure figure) {
         return Samples.of(runs.get(server).stream().mapToDouble(figure::of).toArray());
     }
 
-    /** The median over the runs of one server. */
+    /** Returns the median of {@code figure} over the runs of the given server. */
     public double median(int server, Figure figure) {
         return samples(server, figure).median();
     }
 
-    /** The first server's median to the second's; NaN if there is no second, or it has none. */
+    /** Returns the first server's median divided by the second's, or NaN if the second is missing or 0. */
     public double ratio(Figure figure) {
         return hasOther() ? samples(0, figure).ratio(samples(1, figure)) : Double.NaN;
     }

@@ -27,12 +27,11 @@ public enum Figure {
         this.decimals = decimals;
     }
 
-    /** Its name in JSON, with its unit. */
     public String jsonName() {
         return jsonName;
     }
 
-    /** The name of the ratio of this figure in JSON. */
+    /** Returns the JSON field name for the ratio of this figure between the two servers. */
     public String jsonRatioName() {
         return switch (this) {
             case THROUGHPUT -> "throughputRatio";
@@ -47,12 +46,12 @@ public enum Figure {
         };
     }
 
-    /** Its name in tables. */
+    /** Returns the column heading for tables. */
     public String title() {
         return title;
     }
 
-    /** NaN where it does not apply. */
+    /** Returns this figure's value in a run, or NaN if it does not apply. */
     public double of(Figures figures) {
         return switch (this) {
             case THROUGHPUT -> figures.operationsPerSecond();
@@ -67,7 +66,7 @@ public enum Figure {
         };
     }
 
-    /** For tables: three significant digits for small numbers of a column without decimals, and a dash for NaN. */
+    /** Formats a table cell. NaN becomes a dash, and an integer column gets one decimal for values below 100. */
     public String format(double number) {
         if (Double.isNaN(number)) {
             return "-";

@@ -6,10 +6,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A report for programs: an object with what was run on ({@code environment}) and a list {@code results}. Each result has
- * {@code workload}, {@code inFlight}, {@code valueSize}, {@code members}, the figures of {@code ours} and, if there was a
- * second server, of {@code theirs} and the ratios of ours to theirs, {@code throughputRatio} first. Figures are medians;
- * all runs are beside them. What does not apply is null.
+ * Renders the JSON report: an object with {@code environment} and a list {@code results}. Each result has
+ * {@code workload}, {@code inFlight}, {@code valueSize}, {@code members} and the figures of {@code ours}. With a second
+ * server it also has {@code theirs} and the ratios of ours to theirs, {@code throughputRatio} first. Figures are
+ * medians, followed by the individual runs. A figure that does not apply is null.
  */
 public final class JsonReport {
 

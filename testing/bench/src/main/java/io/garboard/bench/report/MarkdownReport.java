@@ -3,12 +3,11 @@ package io.garboard.bench.report;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** A table for {@code docs/performance.md}. */
+/** Renders the results as a Markdown table, with the ratios in bold. */
 public final class MarkdownReport {
 
     private MarkdownReport() {}
 
-    /** The ratios are bold. */
     public static String render(List<Comparison> comparisons) {
         List<List<String>> rows = Table.rows(comparisons);
         StringBuilder text = new StringBuilder();

@@ -4,8 +4,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * A bar chart of one figure: for each workload a pair of bars, the longer as long as the chart is wide, since workloads
- * differ by orders of magnitude. The numbers stand behind the bars.
+ * Renders one figure as a bar chart, with a bar for each workload and server, followed by its value. Each workload's
+ * longer bar is scaled to the full width, since workloads differ by orders of magnitude.
  */
 public final class SvgReport {
 

@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** The rows of a report: for each comparison one for each server, and one with the ratios. */
+/** Builds a report's rows. Each comparison has one row per server and, with two servers, a row of ratios. */
 final class Table {
 
     private Table() {}

@@ -2,12 +2,11 @@ package io.garboard.bench.report;
 
 import java.util.List;
 
-/** A table for the terminal. */
+/** Renders the results as an aligned table for the terminal. */
 public final class TextReport {
 
     private TextReport() {}
 
-    /** Columns are aligned, numbers to the right; the last row of a comparison has the ratios. */
     public static String render(List<Comparison> comparisons) {
         List<List<String>> rows = Table.rows(comparisons);
         int[] widths = new int[rows.get(0).size()];

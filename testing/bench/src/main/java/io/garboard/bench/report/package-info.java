@@ -1,4 +1,4 @@
-/** What a benchmark came to: medians, spread and ratios, as text, Markdown, JSON and SVG. */
+/** Benchmark reports: medians, spread and ratios, as text, Markdown, JSON and SVG. */
 @NullMarked
 package io.garboard.bench.report;
 

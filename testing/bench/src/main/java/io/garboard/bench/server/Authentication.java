@@ -10,13 +10,13 @@ import java.net.InetSocketAddress;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
-/** Switches authentication on and off at a member, with one user, who may do everything. */
+/** Enables and disables authentication through one member, with {@code root} as the only user. */
 public record Authentication(
         InetSocketAddress member, @Nullable SSLContext tls) {
 
     private static final String ROOT = "root";
 
-    /** That of running members, which have to be without users. */
+    /** Adds the root user to a running cluster, which must not have it yet. */
     public static Authentication of(Servers servers) throws IOException {
         return addUser(servers.addresses().get(0), servers.tls());
     }
@@ -33,7 +33,7 @@ public record Authentication(
         return new Authentication(member, tls);
     }
 
-    /** Returns a token of the user's. */
+    /** Enables authentication, and returns a token for the root user. */
     public String enable() throws IOException {
         Probe.ask(member, tls, null, RpcMethod.AUTH_ENABLE, new byte[0]);
         return logIn();

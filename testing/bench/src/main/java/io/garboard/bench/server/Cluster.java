@@ -16,10 +16,10 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
-/** Members on fresh data directories, ended and cleaned up by {@link #close}. */
+/** A local cluster on fresh data directories. {@link #close} stops the members and deletes their data. */
 public final class Cluster implements Servers {
 
-    /** Long enough for a launcher that builds first. */
+    /** The startup timeout is long because the launcher may have to build the server first. */
     private static final Duration READY_TIMEOUT = Duration.ofMinutes(10);
 
     private final Path directory;
@@ -35,11 +35,11 @@ public final class Cluster implements Servers {
         this.tls = tls;
     }
 
-    /** Starts {@code memberCount} members below {@code parent} and waits until each answers. */
+    /** Starts {@code memberCount} members with their data under {@code parent}, and waits until each serves reads. */
     public static Cluster start(ServerKind kind, int memberCount, boolean tls, Path parent)
             throws IOException, InterruptedException {
         Files.createDirectories(parent);
-        // Absolute, since a server may change its directory.
+        // Use an absolute path, since a server may change its working directory.
         Path directory =
                 Files.createTempDirectory(parent, "bench-" + kind.name() + "-").toAbsolutePath();
         TlsMaterial material = tls ? TlsMaterial.create(directory) : null;
@@ -48,7 +48,7 @@ public final class Cluster implements Servers {
             cluster.launch(kind, memberCount, material);
             return cluster;
         } catch (IOException | InterruptedException e) {
-            // The directory stays: it has the log that the message names.
+            // Keep the directory: it has the server log that the exception's message refers to.
             cluster.stop();
             throw e;
         }
@@ -92,7 +92,7 @@ public final class Cluster implements Servers {
         readyNanos = System.nanoTime() - startNanos;
     }
 
-    /** Ports that are free now. They are chosen together, so they differ. */
+    /** Returns ports that are currently free. All are bound at the same time, so they are distinct. */
     private static List<Integer> freePorts(int count) throws IOException {
         List<ServerSocket> sockets = new ArrayList<>();
         List<Integer> ports = new ArrayList<>();

@@ -6,16 +6,16 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A key file and a configuration by which a Garboard encrypts everything that the workloads write. */
+/** A key file and a configuration that make Garboard encrypt everything that the workloads write. */
 final class EncryptionMaterial {
 
     private EncryptionMaterial() {}
 
     /**
-     * Makes them in a directory, with Garboard's own command.
+     * Creates the key file, with {@code garboard keyring init-local}, and the encryption config in {@code directory}.
      *
-     * @param serverCommand how the server is started; its last word is {@code server}
-     * @return the flag that makes a server use them
+     * @param serverCommand the command that starts the server; its last word is {@code server}
+     * @return the {@code --encryption-config} flag for the server
      */
     static String create(Path directory, List<String> serverCommand) throws IOException, InterruptedException {
         Path key = directory.resolve("key");

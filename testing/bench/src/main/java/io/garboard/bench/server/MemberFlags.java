@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The flags, etcd's own, that bring up the members of one static cluster on this machine. */
+/** Builds the etcd flags that start the members of a static cluster on this machine. */
 final class MemberFlags {
 
     private static final long QUOTA_BYTES = 8L << 30;

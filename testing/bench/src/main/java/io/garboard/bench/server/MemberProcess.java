@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/** One member as a process of its own. */
 final class MemberProcess {
 
     private static final long STOP_SECONDS = 30;
@@ -35,7 +34,7 @@ final class MemberProcess {
         return builder.start();
     }
 
-    /** Starts it again, with the same flags. */
+    /** Starts a new process for the stopped member, with the same flags. */
     void startAgain() throws IOException {
         process = launch(command, environment, log);
     }
@@ -52,7 +51,7 @@ final class MemberProcess {
         return log;
     }
 
-    /** Ends it by SIGTERM, or by SIGKILL if it does not end by itself. */
+    /** Stops the process with SIGTERM, and with SIGKILL if it does not exit in time. */
     void stop() {
         process.destroy();
         try {

@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
-/** Single questions to one member. */
+/** Makes single blocking calls to one member. */
 public final class Probe {
 
     private static final byte[] READ = RangeRequest.newBuilder()
@@ -26,19 +26,19 @@ public final class Probe {
 
     private Probe() {}
 
-    /** Tries one linearizable read; waits a moment before it says no. */
+    /** Returns whether a linearizable read succeeds. Sleeps briefly after a failure, so callers can loop on it. */
     static boolean answers(InetSocketAddress member, @Nullable SSLContext tls) throws InterruptedException {
         try {
             ask(member, tls, RpcMethod.RANGE, READ);
             return true;
         } catch (IOException e) {
-            // Not listening yet, or no leader yet.
+            // The member is not listening yet, or has no leader yet.
             TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
             return false;
         }
     }
 
-    /** The first member's answer to {@code Status}. */
+    /** Returns the first member's {@code Status} response. */
     public static StatusResponse status(Servers servers) throws IOException {
         try {
             return StatusResponse.parseFrom(
@@ -53,7 +53,7 @@ public final class Probe {
         return ask(member, tls, null, method, message);
     }
 
-    /** One call of a unary method; returns its answer, and throws if that has another status than OK. */
+    /** Makes one unary call, and returns the encoded response. Throws if the status is not OK. */
     static byte[] ask(
             InetSocketAddress member,
             @Nullable SSLContext tls,

@@ -8,11 +8,11 @@ import java.util.List;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
-/** Members that somebody else started: they are driven, but their processes are not seen. */
+/** Members that the benchmark did not start. It sends them load, but cannot measure their resource usage. */
 public record RunningElsewhere(
         List<InetSocketAddress> addresses, @Nullable SSLContext tls) implements Servers {
 
-    /** Takes URLs; {@code https} trusts any certificate, since a benchmark sends no secret. */
+    /** Parses the members' client URLs. With {@code https}, any certificate is trusted, as no secret is sent. */
     public static RunningElsewhere at(List<String> urls) {
         List<InetSocketAddress> addresses =
                 urls.stream().map(RunningElsewhere::address).toList();
@@ -45,6 +45,6 @@ public record RunningElsewhere(
 
     @Override
     public void close() {
-        // Not ours to end.
+        // The benchmark did not start these members, so it does not stop them.
     }
 }

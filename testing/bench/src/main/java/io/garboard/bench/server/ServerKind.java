@@ -7,14 +7,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A program that serves the etcd API, or where one is running already.
+ * A server to benchmark: either a command that serves the etcd API, or the URLs of a running cluster.
  *
- * @param name what it is called in reports
- * @param command how it is started, before the flags that the benchmark adds; empty for one that runs already
- * @param urls where it runs already; empty for one that is started
- * @param flags added to those of the benchmark
- * @param environment added to our own
- * @param encrypted whether it is a Garboard that is to encrypt all values that the workloads write
+ * @param name the server's name in reports
+ * @param command the start command, without the flags that the benchmark adds; empty for a running cluster
+ * @param urls the client URLs of a running cluster; otherwise empty
+ * @param flags extra flags for the command
+ * @param environment extra environment variables for the command
+ * @param encrypted whether the server is Garboard, and must encrypt all values that the workloads write
  */
 public record ServerKind(
         String name,
@@ -36,10 +36,10 @@ public record ServerKind(
     private static final String ENCRYPTED = "garboard-encrypted";
 
     /**
-     * The same, or {@code garboard} for this Garboard, or {@code garboard-encrypted} for this Garboard with encryption, or
-     * {@code garboard-users} for this Garboard with authentication.
+     * Parses {@code NAME=COMMAND}, {@code NAME=URL,URL}, or a name for this build: {@code garboard},
+     * {@code garboard-encrypted} (with encryption) or {@code garboard-users} (with authentication).
      *
-     * @param launcher starts this Garboard
+     * @param launcher the path of this build's launcher
      */
     public static ServerKind parse(String text, String launcher) {
         if (!text.equals(OWN) && !text.equals(ENCRYPTED) && !text.equals(OWN + WITH_USERS)) {
@@ -63,17 +63,17 @@ public record ServerKind(
         if (rest.startsWith("http://") || rest.startsWith("https://")) {
             return new ServerKind(name, List.of(), List.of(rest.split(",", -1)), List.of(), Map.of(), false);
         }
-        // A program whose path has a space is taken as a whole.
+        // Do not split the path of an existing executable, which may contain spaces.
         List<String> command = Files.isExecutable(Path.of(rest)) ? List.of(rest) : List.of(rest.split(" +", -1));
         return new ServerKind(name, command, List.of(), List.of(), Map.of(), false);
     }
 
-    /** The same with further flags and environment. */
+    /** Returns a copy whose extra flags and environment variables are replaced by the given ones. */
     public ServerKind with(List<String> moreFlags, Map<String, String> moreEnvironment) {
         return new ServerKind(name, command, urls, moreFlags, moreEnvironment, encrypted);
     }
 
-    /** Whether authentication is to be enabled: the name says so. */
+    /** Returns whether to enable authentication, which a name that ends in {@code -users} requests. */
     public boolean hasUsers() {
         return name.endsWith(WITH_USERS);
     }

@@ -10,25 +10,25 @@ import org.jspecify.annotations.Nullable;
 /** The running members that a workload drives. */
 public interface Servers extends AutoCloseable {
 
-    /** Where the members serve clients. */
+    /** Returns the members' client addresses. */
     List<InetSocketAddress> addresses();
 
-    /** How to speak TLS with them; null for cleartext. */
+    /** Returns the TLS context for connections to the members, or null for plaintext. */
     @Nullable
     SSLContext tls();
 
-    /** What requests have to bring along; null where there are no users. */
+    /** Returns the auth token that requests must carry, or null if authentication is disabled. */
     default @Nullable String token() {
         return null;
     }
 
-    /** What all members have used so far; {@link ProcessUsage#UNKNOWN} for servers that others started. */
+    /** Returns the members' total resource usage so far, or {@link ProcessUsage#UNKNOWN} for external servers. */
     ProcessUsage usage() throws IOException;
 
-    /** From starting the processes to the first linearizable answer of each member; 0 if others started them. */
+    /** Returns the time from launch until every member has served a linearizable read; 0 for external servers. */
     long readyNanos();
 
-    /** Ends the members by SIGTERM and starts them again on their directories; sets {@link #readyNanos} anew. */
+    /** Stops the members with SIGTERM, restarts them on their data, and measures {@link #readyNanos} again. */
     void restart() throws IOException, InterruptedException;
 
     @Override

@@ -1,20 +1,20 @@
 package io.garboard.bench.wire;
 
-/** Hears what becomes of the calls of a connection. Called on the client's thread. */
+/** Receives the response messages and the final status of gRPC calls. Called on the client's thread. */
 public interface CallListener {
 
     /**
-     * One message of a response.
+     * Called for each response message.
      *
-     * @param tag what the call was opened with
-     * @param buffer holds the message; valid only during this call
+     * @param tag the number that the caller gave when opening the call
+     * @param buffer holds the message; valid only during this callback
      */
     void message(int tag, byte[] buffer, int offset, int length);
 
     /**
-     * The call is over.
+     * Called when a call has ended.
      *
-     * @param grpcStatus the gRPC status; 0 is OK, -1 a call or a connection that was reset
+     * @param grpcStatus the gRPC status code; 0 is OK, and -1 means no status, as after a reset or a lost connection
      */
     void closed(int tag, int grpcStatus, String grpcMessage);
 }

@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Frames on their way out. A frame (RFC 9113, section 4.1): length 3 bytes, type 1, flags 1, stream 4, then the payload.
- * Confined to the thread of its {@link GrpcClient}.
+ * Buffers outgoing HTTP/2 frames. A frame (RFC 9113, section 4.1): length 3 bytes, type 1, flags 1, stream 4, then the
+ * payload. Confined to the thread of its {@link GrpcClient}.
  */
 final class FrameBuffer {
 
@@ -13,7 +13,7 @@ final class FrameBuffer {
 
     private ByteBuffer out = ByteBuffer.allocateDirect(256 * 1024);
 
-    /** Starts a frame; the caller appends its payload of exactly {@code length} bytes to what is returned. */
+    /** Writes a frame header. The caller must append exactly {@code length} payload bytes to the returned buffer. */
     ByteBuffer frame(int length, int type, int flags, int stream) {
         ensure(HEADER_BYTES + length);
         out.put((byte) (length >> 16)).put((byte) (length >> 8)).put((byte) length);
@@ -25,7 +25,7 @@ final class FrameBuffer {
         out.put(bytes);
     }
 
-    /** Writes what waits; returns whether everything went out. */
+    /** Writes the buffered frames to {@code link}, and returns whether all were sent. */
     boolean flush(Link link) throws IOException {
         if (out.position() == 0 && !link.hasUnsent()) {
             return true;

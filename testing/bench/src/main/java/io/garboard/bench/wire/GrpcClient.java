@@ -15,8 +15,8 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Several connections to the members of a server, in turn, driven by the calling thread. The caller opens calls, then
- * calls {@link #poll} until it has heard enough.
+ * A gRPC client whose connections are spread round-robin over a cluster's members. It has no thread of its own: the
+ * caller opens calls, then calls {@link #poll} until the responses have arrived.
  */
 public final class GrpcClient implements AutoCloseable {
 
@@ -24,7 +24,7 @@ public final class GrpcClient implements AutoCloseable {
     private final List<Http2Connection> connections = new ArrayList<>();
     private final Map<RpcMethod, byte[]> headerBlocks = new EnumMap<>(RpcMethod.class);
 
-    /** Opens the connections; {@code tls} is null for cleartext, {@code token} where there are no users. */
+    /** Opens the connections. {@code tls} is null for plaintext, and {@code token} is null without authentication. */
     public GrpcClient(
             List<InetSocketAddress> servers,
             @Nullable SSLContext tls,
@@ -76,17 +76,17 @@ public final class GrpcClient implements AutoCloseable {
         connections.get(connection).open(block(method), tag, message, true);
     }
 
-    /** Opens a streaming call; returns its stream on that connection. */
+    /** Opens a streaming call, and returns its HTTP/2 stream id. */
     public int stream(int connection, RpcMethod method, int tag, byte[] message) {
         return connections.get(connection).open(block(method), tag, message, false);
     }
 
-    /** Sends another message of a streaming call; does nothing if it is over. */
+    /** Sends another message on a streaming call. Does nothing if the call has ended. */
     public void send(int connection, int stream, byte[] message) {
         connections.get(connection).send(stream, message);
     }
 
-    /** Ends a call from this side, at once and unheard. */
+    /** Cancels a call with RST_STREAM, without notifying the listener. */
     public void reset(int connection, int stream) {
         connections.get(connection).reset(stream);
     }
@@ -95,7 +95,7 @@ public final class GrpcClient implements AutoCloseable {
         return connections.size();
     }
 
-    /** Sends what waits, waits up to {@code timeoutMillis} for answers (0: not at all), and reports them. */
+    /** Flushes requests, waits up to {@code timeoutMillis} (0: no wait), and passes responses to the listener. */
     public void poll(long timeoutMillis) throws IOException {
         for (Http2Connection connection : connections) {
             connection.flushOrFail();

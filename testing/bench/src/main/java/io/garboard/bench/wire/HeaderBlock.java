@@ -19,7 +19,7 @@ final class HeaderBlock {
 
     private HeaderBlock() {}
 
-    /** @param token of the user who calls; null if there are no users */
+    /** @param token the auth token, or null if authentication is disabled */
     static byte[] of(String path, String authority, boolean tls, @Nullable String token) {
         ByteArrayOutputStream block = new ByteArrayOutputStream(128);
         block.write(STATIC_METHOD_POST);

@@ -51,7 +51,7 @@ final class Http2Connection {
         this.key = key;
         this.listener = listener;
         out.raw(PREFACE);
-        // Table size 0 keeps the server's header blocks constant; the windows keep it from ever waiting for us.
+        // HPACK table size 0 keeps the server's header blocks constant. Large windows avoid flow-control stalls.
         out.frame(12, SETTINGS, 0, 0)
                 .putShort((short) 1)
                 .putInt(0)
@@ -60,7 +60,7 @@ final class Http2Connection {
         out.frame(4, WINDOW_UPDATE, 0, 0).putInt(RECEIVE_WINDOW_BYTES - DEFAULT_WINDOW_BYTES);
     }
 
-    /** Opens a call and sends its first message. Returns the stream, to send more on if {@code end} is false. */
+    /** Opens a call and sends its first message, which is also its last if {@code end}. Returns the stream id. */
     int open(byte[] headerBlock, int tag, byte[] message, boolean end) {
         int stream = nextStream;
         nextStream += 2;
@@ -110,7 +110,7 @@ final class Http2Connection {
         sendWindow -= length;
     }
 
-    /** Sends what the windows allow; returns whether that was all. */
+    /** Sends as much of the call's queued data as flow control allows, and returns whether all was sent. */
     private boolean sendUnsent(OpenCall call) {
         byte[] unsent = call.unsent;
         while (unsent != null) {
@@ -141,7 +141,7 @@ final class Http2Connection {
         }
     }
 
-    /** Writes what waits to the socket; a broken connection fails its calls. */
+    /** Writes the buffered frames to the socket. An I/O error fails all open calls. */
     void flushOrFail() {
         if (failed) {
             return;
@@ -157,7 +157,7 @@ final class Http2Connection {
         }
     }
 
-    /** Reads what has come and handles every whole frame; a broken connection fails its calls. */
+    /** Reads the available bytes, and handles every complete frame. An I/O error fails all open calls. */
     void readOrFail() {
         try {
             int count;
@@ -167,7 +167,7 @@ final class Http2Connection {
                 count = link.read(in);
                 in.flip();
                 handleFrames();
-                // A link that filled the buffer may hold more, which no selector would tell.
+                // Read again after filling the buffer: TLS may have buffered bytes that the selector cannot report.
                 count = count == room ? count : Math.min(count, 0);
             } while (count > 0);
             if (count < 0) {

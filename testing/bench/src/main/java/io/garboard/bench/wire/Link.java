@@ -5,18 +5,18 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 
-/** The bytes of one connection, in clear or over TLS. Confined to the thread of its {@link GrpcClient}. */
+/** The byte stream of one connection, plaintext or TLS. Confined to the thread of its {@link GrpcClient}. */
 interface Link extends Closeable {
 
-    /** The channel below, non-blocking, for the selector. */
+    /** Returns the underlying non-blocking channel. */
     SocketChannel channel();
 
-    /** Reads what is there into {@code into}; returns how many bytes, -1 at the end of the stream. */
+    /** Reads the available bytes into {@code into}. Returns their number, or -1 at the end of the stream. */
     int read(ByteBuffer into) throws IOException;
 
-    /** Writes what the socket takes; {@code from} keeps the rest. */
+    /** Writes as many bytes as the socket accepts, and leaves the rest in {@code from}. */
     void write(ByteBuffer from) throws IOException;
 
-    /** Whether bytes that were written here still wait for the socket. */
+    /** Returns whether this link has buffered bytes that the socket has not accepted yet. */
     boolean hasUnsent();
 }

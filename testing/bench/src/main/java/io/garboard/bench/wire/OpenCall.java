@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** One open call: what is still to be sent, and the message that is coming in. Confined as its connection is. */
+/** An open call's unsent data and partly received message. Confined to its connection's thread. */
 final class OpenCall {
 
     static final int PREFIX_BYTES = 5;
@@ -25,7 +25,7 @@ final class OpenCall {
         this.sendWindow = sendWindow;
     }
 
-    /** Adds a message, with gRPC's prefix, behind what the flow-control windows held back. */
+    /** Appends a message, with gRPC's length prefix, to the data that flow control has held back. */
     void queue(byte[] message, boolean end) {
         byte[] held = unsent;
         int heldLength = held == null ? 0 : held.length - unsentOffset;
@@ -39,7 +39,7 @@ final class OpenCall {
         endAfterUnsent = end;
     }
 
-    /** Cuts bytes that came in into messages; only one that crosses frames is copied. */
+    /** Splits received bytes into gRPC messages for the listener. Only a message that spans frames is copied. */
     void received(byte[] bytes, int offset, int length, CallListener listener) {
         int at = offset;
         int end = offset + length;

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 
-/** A connection in clear. */
+/** A connection without TLS. */
 record PlainLink(SocketChannel channel) implements Link {
 
     @Override

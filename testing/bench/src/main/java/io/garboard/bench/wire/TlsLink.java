@@ -9,7 +9,7 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLEngineResult;
 import javax.net.ssl.SSLParameters;
 
-/** A connection over the JDK's TLS, with HTTP/2 agreed on by ALPN. The handshake is done on opening, while it may block. */
+/** A connection over the JDK's TLS, which negotiates HTTP/2 by ALPN. Opening it blocks for the handshake. */
 final class TlsLink implements Link {
 
     private final SocketChannel channel;
@@ -28,7 +28,7 @@ final class TlsLink implements Link {
                 .flip();
     }
 
-    /** Shakes hands over a channel that still blocks. */
+    /** Performs the TLS handshake. The channel must still be in blocking mode. */
     static TlsLink open(SocketChannel channel, SSLContext context, String host, int port) throws IOException {
         SSLEngine engine = context.createSSLEngine(host, port);
         engine.setUseClientMode(true);
@@ -112,7 +112,7 @@ final class TlsLink implements Link {
         return count == 0 && !open ? -1 : count;
     }
 
-    /** Decrypts the next record; returns false when there is no whole one. */
+    /** Decrypts the next TLS record. Returns false if no complete record has arrived. */
     private boolean next() throws IOException {
         while (encryptedIn.hasRemaining()) {
             SSLEngineResult result = unwrap();
@@ -131,7 +131,7 @@ final class TlsLink implements Link {
         write(from, false);
     }
 
-    /** Encrypts and writes until the socket takes no more; a handshake message is written even though there is no data. */
+    /** Encrypts and writes until the socket is full. With {@code handshake}, wraps even if {@code from} is empty. */
     private void write(ByteBuffer from, boolean handshake) throws IOException {
         boolean wrap = handshake || from.hasRemaining();
         while (wrap || encryptedOut.position() > 0) {

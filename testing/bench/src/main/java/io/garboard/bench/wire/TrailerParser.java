@@ -8,8 +8,8 @@ import java.io.IOException;
 import java.util.Arrays;
 
 /**
- * Reads how a call ended from the header block of its trailers. Since the server may not index headers, the block of every
- * success is the same bytes, and only the first is decoded. Confined as its connection is.
+ * Parses a call's gRPC status from its trailers. HPACK indexing is disabled, so the trailers of all successful calls
+ * are the same bytes, and are decoded only once. Confined to its connection's thread.
  */
 final class TrailerParser {
 

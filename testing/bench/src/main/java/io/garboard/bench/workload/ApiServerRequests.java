@@ -11,8 +11,8 @@ import io.garboard.etcd.rpc.RangeResponse;
 import java.util.SplittableRandom;
 
 /**
- * What a control plane asks: of a hundred operations 78 reads of one object, 2 pages of a namespace, and 20 writes. The
- * writes of a slot go round over an object of its own: created, updated eight times, deleted.
+ * Simulates a control plane's requests: 78 % reads of one object, 2 % list pages of a namespace, and 20 % writes. Each
+ * slot writes its own object in a cycle: one create, eight updates, one delete.
  */
 final class ApiServerRequests implements Requests {
 
@@ -20,7 +20,7 @@ final class ApiServerRequests implements Requests {
     private static final int PAGE_PERCENT = 2;
     private static final int UPDATES = 8;
     private static final int PAGE_KEYS = 100;
-    /** Sizes of objects and how many of a hundred writes have them: leases, events, pods, nodes. */
+    /** Pairs of object size in bytes and percentage of writes, for Leases, Events, Pods and Nodes. */
     private static final int[][] SIZES = {{450, 50}, {1_100, 15}, {4_000, 27}, {12_000, 8}};
 
     private enum Kind {
@@ -83,7 +83,7 @@ final class ApiServerRequests implements Requests {
     }
 
     private MessageLite write(int slot) {
-        // Beyond the objects that are read.
+        // Write to a key that is not one of the preloaded objects, which the reads expect to exist.
         ByteString key = Keys.pod(objects + slot);
         int step = writes[slot]++ % (UPDATES + 2);
         if (step == UPDATES + 1) {

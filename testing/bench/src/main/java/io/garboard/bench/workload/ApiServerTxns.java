@@ -13,14 +13,14 @@ import io.garboard.etcd.rpc.TxnResponse;
 import java.nio.ByteBuffer;
 
 /**
- * The three transactions that kube-apiserver writes with: each compares the object's modification revision with the one
- * that was read (0: it must not exist), and reads the object if that fails.
+ * Builds kube-apiserver's create, update and delete transactions. Each compares the key's mod revision with the
+ * expected one (0: the key must not exist). If the comparison fails, update and delete read the key.
  */
 final class ApiServerTxns {
 
     private ApiServerTxns() {}
 
-    /** Creates (revision 0, no read on failure) or updates an object. */
+    /** Builds an update or, if {@code revision} is 0, a create, which does not read the key on failure. */
     static TxnRequest put(ByteString key, ByteString value, long revision) {
         TxnRequest.Builder txn = guarded(key, revision)
                 .addSuccess(RequestOp.newBuilder()
@@ -50,7 +50,7 @@ final class ApiServerTxns {
                 .build();
     }
 
-    /** The revision that the transaction made; its guard must have held. */
+    /** Returns the revision in an encoded {@code TxnResponse}. Throws if the transaction's comparison failed. */
     static long revisionOfSuccess(byte[] buffer, int offset, int length) {
         try {
             TxnResponse response = TxnResponse.parser().parseFrom(ByteBuffer.wrap(buffer, offset, length));

@@ -5,7 +5,7 @@ import io.garboard.etcd.rpc.CompactionRequest;
 import java.io.IOException;
 import java.util.List;
 
-/** What a compaction of half a million revisions does to puts. */
+/** Measures how a compaction of 500,000 revisions affects concurrent puts. */
 final class CompactWorkload implements Workload {
 
     private static final int REVISIONS = 500_000;
@@ -32,7 +32,7 @@ final class CompactWorkload implements Workload {
         return Disturbance.measure(session, RpcMethod.COMPACT, () -> everything(session));
     }
 
-    /** The request to compact all there is, which is answered when it is done. */
+    /** Returns a request to compact up to the current revision, whose response waits for the physical compaction. */
     static byte[] everything(Session session) throws IOException {
         return CompactionRequest.newBuilder()
                 .setRevision(Status.revision(session))

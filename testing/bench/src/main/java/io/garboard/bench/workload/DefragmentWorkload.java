@@ -5,8 +5,8 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * What Defragment does to puts, where there is more to throw away than to keep: a server that has nothing to give back may
- * answer at once.
+ * Measures how Defragment affects concurrent puts. Most of the data is compacted first, because a server with no space
+ * to reclaim may respond at once.
  */
 final class DefragmentWorkload implements Workload {
 
@@ -34,7 +34,7 @@ final class DefragmentWorkload implements Workload {
         return Disturbance.measure(session, RpcMethod.DEFRAGMENT, () -> leaveHoles(session));
     }
 
-    /** Right before it, since puts would fill them again. */
+    /** Creates free space just before Defragment, as puts would reuse it. Returns the empty Defragment request. */
     private static byte[] leaveHoles(Session session) throws IOException {
         int objects = session.scaled(OBJECTS);
         Disturbance.prepare(session, REVISIONS_EACH * objects, objects, session.valueSizeBytes());

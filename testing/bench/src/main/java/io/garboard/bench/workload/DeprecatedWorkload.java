@@ -3,7 +3,10 @@ package io.garboard.bench.workload;
 import java.io.IOException;
 import java.util.List;
 
-/** A released name that runs the nearest workload. {@code testing/drivers} measures the same with real clients. */
+/**
+ * A deprecated workload name, kept as an alias of the most similar workload. {@code testing/drivers} measures the
+ * original scenario with real clients.
+ */
 record DeprecatedWorkload(String name, Workload successor) implements Workload {
 
     @Override

@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Puts, first alone and then while one long call goes on: how much does it disturb them? */
+/** Measures puts, first alone and then during one long-running call, such as a compaction. */
 final class Disturbance {
 
     private static final long ROUND_MILLIS = 1;
@@ -23,13 +23,13 @@ final class Disturbance {
         }
     }
 
-    /** What is done before the disturbance, while nothing is measured. */
+    /** Unmeasured setup that runs just before the long-running call. */
     interface Preparation {
-        /** Returns the message of the call that disturbs. */
+        /** Runs the setup, and returns the encoded request of the long-running call. */
         byte[] run() throws IOException;
     }
 
-    /** Parts {@code before} and {@code during}; the second lasts as long as the call does. */
+    /** Measures puts before and during one call of {@code method}, as the parts {@code before} and {@code during}. */
     static List<Figures> measure(Session session, RpcMethod method, Preparation preparation) throws IOException {
         SplittableRandom random = new SplittableRandom(session.seed());
         Puts puts =

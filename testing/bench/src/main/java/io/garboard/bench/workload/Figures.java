@@ -3,14 +3,14 @@ package io.garboard.bench.workload;
 import io.garboard.bench.load.LoadResult;
 
 /**
- * What one run of a workload, or of a part of it, came to. A figure that does not apply or cannot be known is NaN.
+ * The results of one run of a workload, or of one part of it. A figure that is unknown or does not apply is NaN.
  *
- * @param part which part of the workload; empty for the whole
- * @param serverCpuSecondsPer100k the processor time of all members for 100,000 operations
- * @param clientCpuSecondsPer100k ours
- * @param peakResidentBytes of the largest member, since it started
- * @param diskBytesPerByte bytes that the members wrote to disk for each byte put
- * @param readyMillis from starting the members to the first answer of each
+ * @param part the name of the workload's part; empty for the whole
+ * @param serverCpuSecondsPer100k the CPU time of all members per 100,000 operations
+ * @param clientCpuSecondsPer100k the benchmark's own CPU time per 100,000 operations
+ * @param peakResidentBytes the highest resident memory of any member since its start
+ * @param diskBytesPerByte bytes that the members wrote to disk per byte of values put
+ * @param readyMillis the time from launching the members until each has responded
  */
 public record Figures(
         String part,

@@ -5,10 +5,7 @@ import io.garboard.bench.load.Request;
 import io.garboard.bench.load.Requests;
 import io.garboard.bench.wire.RpcMethod;
 
-/**
- * kube-apiserver's update, again and again: each slot updates an object of its own, beyond those that the warm-up puts, so
- * every guard holds.
- */
+/** Repeats kube-apiserver's update transaction. No other writer uses a slot's key, so every comparison succeeds. */
 final class GuardedUpdates implements Requests {
 
     private final ByteString value;

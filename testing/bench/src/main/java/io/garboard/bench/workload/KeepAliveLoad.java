@@ -11,7 +11,7 @@ import io.garboard.etcd.rpc.LeaseKeepAliveResponse;
 import java.io.IOException;
 import org.HdrHistogram.Histogram;
 
-/** Streams that each keep a lease alive, the next when the last one is answered. */
+/** Sends lease keep-alives on several streams. Each stream waits for a response before its next request. */
 final class KeepAliveLoad implements CallListener, AutoCloseable {
 
     private static final int CONNECTIONS = 8;

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import java.nio.charset.StandardCharsets;
 import java.util.SplittableRandom;
 
-/** Keys and values as a control plane has them. */
+/** Generates keys in the layout of Kubernetes, and random values. */
 final class Keys {
 
     static final ByteString ALL_FROM = ByteString.copyFromUtf8("/registry/");
@@ -15,7 +15,7 @@ final class Keys {
 
     private Keys() {}
 
-    /** {@code /registry/pods/namespace-NN/pod-NNNNNNN}. */
+    /** Returns the key {@code /registry/pods/namespace-NN/pod-NNNNNNN} for a Pod number. */
     static byte[] podBytes(int number) {
         byte[] key = PATTERN.clone();
         digits(key, NAMESPACE_END, number % NAMESPACES);
@@ -27,7 +27,7 @@ final class Keys {
         return ByteString.copyFrom(podBytes(number));
     }
 
-    /** Where the pods of one namespace start. */
+    /** Returns the key prefix of the Pods in one namespace. */
     static ByteString namespace(int number) {
         return pod(number % NAMESPACES).substring(0, NAMESPACE_END + 1);
     }

@@ -6,7 +6,7 @@ import io.garboard.bench.load.Requests;
 import io.garboard.bench.wire.RpcMethod;
 import java.util.function.IntSupplier;
 
-/** Puts under {@code /large/}, beside everything else. */
+/** Put requests for keys under {@code /large/}, outside the range that other requests use. */
 final class LargePuts implements Requests {
 
     private static final ByteString PREFIX = ByteString.copyFromUtf8("/large");

@@ -14,8 +14,8 @@ import java.io.IOException;
 import org.HdrHistogram.Histogram;
 
 /**
- * Leases that hold a key each and run out at nearly the same time. An operation is an expiry, seen as the deletion of its
- * key by a watcher; its latency counts from the moment the lease was due.
+ * Measures the expiry of many leases, each with one key, at nearly the same time. An operation is one expiry. Its
+ * latency runs from the lease's deadline until a watcher sees the key's deletion.
  */
 final class LeaseExpiry implements CallListener, AutoCloseable {
 

@@ -11,7 +11,7 @@ import io.garboard.etcd.rpc.LeaseGrantResponse;
 import java.io.IOException;
 import java.util.List;
 
-/** Grants leases, keeps 10,000 alive, and lets as many expire at once. */
+/** Measures lease grants, keep-alives of 10,000 leases, and the simultaneous expiry of 10,000 leases. */
 final class LeaseWorkload implements Workload {
 
     private static final int LEASES = 10_000;
@@ -38,7 +38,7 @@ final class LeaseWorkload implements Workload {
         Figures grants;
         Grants requests = new Grants(LONG_SECONDS);
         try (ClosedLoop loop = session.loop(requests)) {
-            // The first leases are those that are kept alive.
+            // Grant the leases that the keep-alive part renews later.
             loop.warmUp(leases);
             grants = UnaryWorkload.measure(session, loop, "grant", 0);
         }
@@ -54,7 +54,7 @@ final class LeaseWorkload implements Workload {
         }
     }
 
-    /** Grants with ids in turn from 1. */
+    /** Lease grant requests with sequential ids, starting at 1. */
     static final class Grants implements Requests {
         private final long ttlSeconds;
         private long granted;

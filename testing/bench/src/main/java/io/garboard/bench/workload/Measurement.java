@@ -4,7 +4,7 @@ import io.garboard.bench.load.LoadResult;
 import io.garboard.bench.load.ProcessUsage;
 import java.io.IOException;
 
-/** Takes what servers and client have used at the start of a run, and tells the figures at its end. */
+/** Records the resource usage of servers and client at the start of a run, and computes the results at its end. */
 final class Measurement {
 
     private static final double HUNDRED_THOUSAND = 1e5;
@@ -24,12 +24,12 @@ final class Measurement {
         return new Measurement(session, session.servers().usage());
     }
 
-    /** Counts all that the servers have used since they were started. */
+    /** Starts a measurement that includes the servers' resource usage since their launch. */
     static Measurement startOfProcess(Session session) throws IOException {
         return new Measurement(session, ProcessUsage.NONE);
     }
 
-    /** The figures; {@code putBytes} are the bytes of the values put, 0 if the disk is of no interest. */
+    /** Returns the run's results. {@code putBytes} is the total size of the values put; 0 omits the disk figure. */
     Figures end(String part, LoadResult load, long putBytes) throws IOException {
         ProcessUsage serverNow = session.servers().usage();
         ProcessUsage clientNow = ProcessUsage.ofClient();

@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Large puts, first alone and then beside a list of 10,000 objects every second: does the list hurt the puts? */
+/** Measures large puts, first alone and then while 10,000 objects are listed every second. */
 final class MixedLargeWorkload implements Workload {
 
     private static final int KEYS = 10_000;
@@ -36,7 +36,7 @@ final class MixedLargeWorkload implements Workload {
         int keys = session.scaled(KEYS);
         Puts.prepare(session, keys, session.valueSizeBytes());
         SplittableRandom random = new SplittableRandom(session.seed());
-        // Outside the range that is listed, so that every list has the same answer.
+        // The puts are outside the listed range, so that every list returns the same objects.
         Requests puts = new LargePuts(Keys.value(session.seed(), LARGE_BYTES), () -> random.nextInt(KEYS));
         Requests lists = Ranges.repeating(
                 RangeRequest.newBuilder()

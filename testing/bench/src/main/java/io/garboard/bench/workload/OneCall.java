@@ -6,7 +6,7 @@ import io.garboard.bench.wire.RpcMethod;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** A call on a connection of its own that goes on beside the load. */
+/** A single call on its own connection, which can run concurrently with the measured load. */
 final class OneCall implements CallListener, AutoCloseable {
 
     private static final long ROUND_MILLIS = 1000;
@@ -23,17 +23,17 @@ final class OneCall implements CallListener, AutoCloseable {
         client.call(0, method, 0, message);
     }
 
-    /** Makes the call with nothing beside it; returns how many bytes were answered. */
+    /** Makes a call and blocks until it ends. Returns the total size of its response messages, in bytes. */
     static long alone(Session session, RpcMethod method, byte[] message) throws IOException {
         try (OneCall call = new OneCall(session, method, message)) {
             while (!call.look(ROUND_MILLIS)) {
-                // Nothing else is to be done meanwhile.
+                // Keep polling until the call ends.
             }
             return call.receivedBytes;
         }
     }
 
-    /** Looks after it, without waiting; returns whether it is over. */
+    /** Processes pending I/O without blocking, and returns whether the call has ended. */
     boolean poll() throws IOException {
         return look(0);
     }

@@ -15,7 +15,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import org.HdrHistogram.Histogram;
 
-/** Puts at a fixed rate. None waits for an earlier one, so a pause of the server counts against every put that it delays. */
+/** Sends puts at a fixed rate without waiting for responses, so a server pause counts for every put it delays. */
 final class PacedWorkload implements Workload {
 
     private static final int CONNECTIONS = 2;

@@ -10,7 +10,7 @@ import io.garboard.etcd.rpc.RangeResponse;
 import java.io.IOException;
 import java.util.function.Supplier;
 
-/** Pages of a list at a fixed revision: each must be full, say that there is more, and count all that follows. */
+/** Requests list pages at a fixed revision. Each must be full, have {@code more} set, and count further keys. */
 final class Pages implements Requests {
 
     private final Supplier<ByteString> starts;

@@ -12,7 +12,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.function.IntSupplier;
 
-/** Puts of one value under keys that a source chooses. Every answer must have a header. */
+/** Put requests that write one value to keys chosen by a supplier. Every response must have a header. */
 final class Puts implements Requests {
 
     private static final int SLOTS = 256;
@@ -26,7 +26,7 @@ final class Puts implements Requests {
         this.keys = keys;
     }
 
-    /** Puts keys 0 to {@code count - 1}, unrecorded. */
+    /** Preloads the keys numbered 0 to {@code count - 1}, without measuring. */
     static void prepare(Session session, int count, int valueSizeBytes) throws IOException {
         if (count > 0) {
             int[] next = {0};
@@ -42,7 +42,7 @@ final class Puts implements Requests {
         return Request.of(RpcMethod.PUT, encode(Keys.podBytes(keys.getAsInt()), value));
     }
 
-    /** The same bytes as {@link PutRequest} gives, without its builder. */
+    /** Encodes a {@link PutRequest} directly, to avoid the cost of its builder. */
     static byte[] encode(byte[] key, byte[] value) {
         int size = CodedOutputStream.computeByteArraySize(PutRequest.KEY_FIELD_NUMBER, key)
                 + CodedOutputStream.computeByteArraySize(PutRequest.VALUE_FIELD_NUMBER, value);

@@ -9,16 +9,15 @@ import io.garboard.etcd.rpc.RangeResponse;
 import java.util.function.Supplier;
 
 /**
- * Ranges whose answers must all have the same form.
+ * Range requests whose responses must all have the same shape.
  *
- * @param next gives the requests, encoded
- * @param rows how many key-values each answer must have
- * @param count what each answer must count
- * @param rowBytes how many bytes of key and value each row has at least
+ * @param next supplies the encoded requests
+ * @param rows the expected number of key-values in each response
+ * @param count the expected {@code count} field of each response
+ * @param rowBytes the minimum size of each key-value
  */
 record Ranges(Supplier<byte[]> next, int rows, long count, int rowBytes) implements Requests {
 
-    /** The same request again and again. */
     static Ranges repeating(RangeRequest request, int rows, long count, int rowBytes) {
         byte[] encoded = request.toByteArray();
         return new Ranges(() -> encoded, rows, count, rowBytes);

@@ -7,10 +7,10 @@ import java.util.List;
 import org.HdrHistogram.Histogram;
 
 /**
- * How long a start takes. An operation is a start, so its latency is the time until every member has answered a
+ * Measures the startup time. An operation is one start, and its latency is the time until every member has served a
  * linearizable read.
  *
- * @param keys how many keys are there, before scaling
+ * @param keys the number of keys stored before the measured start, at {@code --scale} 1
  */
 record ReadyWorkload(String name, String summary, int keys) implements Workload {
 

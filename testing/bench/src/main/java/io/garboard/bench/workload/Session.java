@@ -9,15 +9,12 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a workload runs against.
+ * The servers and the parameters of one run of a workload.
  *
- * @param servers running, on fresh directories
- * @param inFlight requests in flight at once
- * @param valueSizeBytes the size of the values that are put
- * @param warmUpNanos how long to drive the server before measuring
+ * @param inFlight the number of concurrent requests
+ * @param warmUpNanos how long to send load before measuring
  * @param durationNanos how long to measure
- * @param scale what the numbers of prepared objects, watchers and leases are multiplied by
- * @param seed of everything random
+ * @param scale the factor for the numbers of prepared objects, watchers and leases
  */
 public record Session(
         Servers servers,
@@ -30,7 +27,7 @@ public record Session(
 
     private static final int CONNECTIONS = 8;
 
-    /** A number of objects, watchers or leases, scaled. */
+    /** Multiplies a number of objects, watchers or leases by {@code --scale}. Returns at least 1. */
     int scaled(int count) {
         return Math.max(1, (int) (count * scale));
     }

@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** How fast a snapshot of a million objects comes, alone (an operation is a MiB), and what it does to puts. */
+/** Measures the download of a million-object snapshot (one operation is one MiB), then its effect on puts. */
 final class SnapshotWorkload implements Workload {
 
     private static final int OBJECTS = 1_000_000;

@@ -3,12 +3,11 @@ package io.garboard.bench.workload;
 import io.garboard.bench.server.Probe;
 import java.io.IOException;
 
-/** What the first member says of itself. */
+/** Reads the first member's {@code Status} response. */
 final class Status {
 
     private Status() {}
 
-    /** Its current revision. */
     static long revision(Session session) throws IOException {
         return Probe.status(session.servers()).getHeader().getRevision();
     }

@@ -10,13 +10,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts by a user with a token, and by turns without, on the same running members. What one server differs from another by,
- * though they are started alike, is more than what a token costs.
+ * Measures puts alternately with and without an auth token. Both use the same running members, because the variation
+ * between identically started servers exceeds the cost of a token.
  */
 final class TokenWorkload implements Workload {
 
     private static final int TURNS = 10;
-    /** Of the duration: connections are new in each turn. */
+    /** Each turn opens new connections, so it first warms up for the measuring time divided by this number. */
     private static final int SHARE_OF_WARM_UP = 8;
 
     @Override

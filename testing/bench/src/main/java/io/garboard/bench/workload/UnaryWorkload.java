@@ -9,9 +9,9 @@ import java.util.List;
 /**
  * A workload of unary calls in a closed loop.
  *
- * @param preparedKeys how many keys are put before it starts, before scaling
- * @param puts whether an operation puts one value, so that bytes on disk for a byte put can be told
- * @param factory makes the requests of a session; called after the servers are prepared
+ * @param preparedKeys the number of keys to preload, at {@code --scale} 1
+ * @param puts whether each operation puts one value, so that write amplification can be computed
+ * @param factory creates the requests; called after the keys are preloaded
  */
 record UnaryWorkload(
         String name,
@@ -25,7 +25,6 @@ record UnaryWorkload(
     private static final int FEW = 8;
     private static final int SLOTS_OF_WARM_UP = 64;
 
-    /** Makes the requests of a session. */
     interface RequestsFactory {
         Requests create(Session session) throws IOException;
     }
@@ -42,8 +41,8 @@ record UnaryWorkload(
     }
 
     /**
-     * What answers a few requests at a time answers too few of them while it warms up: a server that compiles its hot paths
-     * would be measured cold for minutes. So it first gets puts, many at a time: both servers alike.
+     * Before a run with few requests in flight, warms the server up with many concurrent puts. Otherwise a JIT-compiled
+     * server would stay cold for minutes. Both compared servers get this warm-up.
      */
     private static void heat(Session session) throws IOException {
         if (session.inFlight() < FEW) {

@@ -4,7 +4,7 @@ import io.garboard.bench.wire.GrpcClient;
 import java.io.IOException;
 import java.util.function.BooleanSupplier;
 
-/** Polls a client until something is so. */
+/** Polls a client until a condition holds, for at most two minutes. */
 final class Waiting {
 
     private static final long POLL_MILLIS = 1000;

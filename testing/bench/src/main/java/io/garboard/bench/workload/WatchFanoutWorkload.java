@@ -11,10 +11,7 @@ import java.io.IOException;
 import java.util.List;
 import org.HdrHistogram.Histogram;
 
-/**
- * A thousand watchers on one prefix, each on its own stream. An operation is one delivered event; its latency counts from the
- * put.
- */
+/** Measures 1,000 watch streams on one prefix. An operation is one delivered event, timed from its put. */
 final class WatchFanoutWorkload implements Workload {
 
     private static final int WATCHERS = 1_000;
@@ -52,7 +49,7 @@ final class WatchFanoutWorkload implements Workload {
         private final int watchers;
         private final GrpcClient client;
         private final Histogram latencies = Latencies.histogram();
-        /** When each undelivered put was sent. */
+        /** A ring buffer with the send time of each put whose events have not all arrived. */
         private final long[] putNanos;
 
         private long created;
@@ -77,7 +74,7 @@ final class WatchFanoutWorkload implements Workload {
             latencies.reset();
             long start = System.nanoTime();
             long before = events;
-            // Once at least: whatever the machine does meanwhile, a run without an event says nothing.
+            // Put at least once, even if the machine stalls past the deadline: a run without events measures nothing.
             do {
                 Waiting.until(client, this::mayPut, "events and acknowledgements");
                 putNanos[(int) (sent % putNanos.length)] = System.nanoTime();
@@ -107,7 +104,7 @@ final class WatchFanoutWorkload implements Workload {
             int count = WireScan.count(WatchResponse.EVENTS_FIELD_NUMBER, buffer, offset, length);
             long now = System.nanoTime();
             for (int i = 0; i < count; i++) {
-                // As if each put reached all watchers before the next: exact for one put at a time.
+                // Assumes that a put reaches all watchers before the next does: exact with one put in flight.
                 Latencies.record(latencies, now - putNanos[(int) (events++ / watchers % putNanos.length)]);
             }
         }

@@ -12,8 +12,8 @@ import java.util.List;
 import org.HdrHistogram.Histogram;
 
 /**
- * One put at a time and one watcher on another connection. The whole measures from the put to the event; the part {@code
- * after-ack} from the put's acknowledgement, 0 when the event was there first.
+ * Measures one put at a time, with one watcher on another connection. The main latency is from the put to its event.
+ * The part {@code after-ack} is from the put's response to the event, or 0 if the event arrives first.
  */
 final class WatchLatencyWorkload implements Workload {
 

@@ -15,8 +15,8 @@ import java.util.List;
 import org.HdrHistogram.Histogram;
 
 /**
- * Ten thousand watchers, a hundred on a stream, each on a key of its own, and puts to these keys in turn. An operation is
- * over when the put is acknowledged and its watcher has the event.
+ * Measures round-robin puts to 10,000 keys that each have one watcher, with 100 watchers per stream. An operation
+ * completes when the put is acknowledged and its watcher has received the event.
  */
 final class WatchManyWorkload implements Workload {
 
@@ -85,7 +85,7 @@ final class WatchManyWorkload implements Workload {
             Waiting.until(client, () -> created == watchers, "watchers to be created");
         }
 
-        /** A watcher that has its key's number for an id. */
+        /** Encodes a request to watch one key, with the watch id {@code key + 1}. */
         private static byte[] watch(int key) {
             return WatchRequest.newBuilder()
                     .setCreateRequest(WatchCreateRequest.newBuilder()
@@ -112,7 +112,7 @@ final class WatchManyWorkload implements Workload {
         }
 
         private void put() {
-            // Keys in turn, but none again before its event is there; there are more keys than slots.
+            // Take the next key that has no put or event outstanding. One exists, as slots never outnumber keys.
             int key = nextKey++ % watchers;
             while (outstanding[key] != 0) {
                 key = nextKey++ % watchers;

@@ -10,7 +10,7 @@ import io.garboard.etcd.rpc.WatchRequest;
 import io.garboard.etcd.rpc.WatchResponse;
 import java.io.IOException;
 
-/** Watchers as kube-apiserver's caches are, each on a stream of its own. They count what they hear. */
+/** Watchers like those of kube-apiserver's caches, each on its own stream. They count the events they receive. */
 final class Watchers implements CallListener, AutoCloseable {
 
     private final GrpcClient client;
@@ -18,7 +18,7 @@ final class Watchers implements CallListener, AutoCloseable {
     private long created;
     private long events;
 
-    /** So many on everything. */
+    /** Opens {@code count} watches on {@code /registry/}, and waits until all are created. */
     Watchers(Session session, int count) throws IOException {
         this.count = count;
         this.client = session.client(2, this);

@@ -3,8 +3,8 @@ package io.garboard.bench.workload;
 import io.garboard.bench.load.WrongAnswerException;
 
 /**
- * Looks into an encoded message without building it: a client that parsed lists of ten thousand objects would need more
- * processor than the server that it measures.
+ * Reads fields of an encoded protobuf message without parsing all of it. A client that parsed lists of 10,000 objects
+ * would use more CPU than the server that it measures.
  */
 final class WireScan {
 
@@ -24,7 +24,7 @@ final class WireScan {
         this.end = offset + length;
     }
 
-    /** How often a field is there at the top level. */
+    /** Returns how often a top-level field occurs in the message. */
     static int count(int field, byte[] bytes, int offset, int length) {
         WireScan scan = new WireScan(bytes, offset, length);
         int count = 0;
@@ -48,7 +48,7 @@ final class WireScan {
         return found;
     }
 
-    /** Passes over one field; returns its number. A varint is left in {@link #value}. */
+    /** Skips one field, and returns its number. A varint field's value is stored in {@link #value}. */
     private int next() {
         int tag = (int) readVarint();
         switch (tag & 7) {

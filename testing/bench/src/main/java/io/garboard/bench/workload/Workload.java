@@ -3,22 +3,22 @@ package io.garboard.bench.workload;
 import java.io.IOException;
 import java.util.List;
 
-/** One thing to measure. */
+/** One benchmark scenario. */
 public interface Workload {
 
-    /** As {@code --workload} and the reports call it. */
+    /** Returns the name used in {@code --workload} and in the reports. */
     String name();
 
-    /** What it does, in a line of the help text. */
+    /** Returns a one-line description for the help text. */
     String summary();
 
-    /** The numbers of requests in flight that it is measured with unless told otherwise. */
+    /** Returns the numbers of concurrent requests to measure with if {@code --in-flight} is not given. */
     List<Integer> defaultInFlight();
 
-    /** Prepares the servers, warms them up and measures them; one element for each part. */
+    /** Prepares the servers, warms them up and measures them. Returns one result for each part of the workload. */
     List<Figures> run(Session session) throws IOException, InterruptedException;
 
-    /** Whether it runs only when named, with its summary as a warning. */
+    /** Returns whether the workload is deprecated: it then runs only if named, and prints its summary as a warning. */
     default boolean isDeprecated() {
         return false;
     }

@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** The workloads there are. */
 public final class Workloads {
 
     static final int KEYS = 10_000;
@@ -20,7 +19,7 @@ public final class Workloads {
 
     private Workloads() {}
 
-    /** All of them, in the order of the help text and the reports. */
+    /** Returns all workloads, in the order of the help text and the reports. */
     public static List<Workload> all() {
         return List.of(
                 new UnaryWorkload("put", "puts over 10,000 keys", WRITERS, 0, true, Workloads::puts),
@@ -97,11 +96,11 @@ public final class Workloads {
         return Ranges.repeating(everything().setCountOnly(true).build(), 0, session.scaled(MANY_KEYS), 0);
     }
 
-    /** Pages from random places, at the revision the preparation ended with. */
+    /** Returns requests for list pages with random start keys, all at the revision reached after preloading. */
     private static Requests pages(Session session) throws IOException {
         SplittableRandom random = new SplittableRandom(session.seed());
         int keys = session.scaled(MANY_KEYS);
-        // Keys order by namespace first; a start in the first half of the namespaces leaves a whole page behind it.
+        // Keys sort by namespace first, so starting in the first half of the namespaces guarantees a full page.
         ByteString[] starts = new ByteString[1000];
         for (int i = 0; i < starts.length; i++) {
             starts[i] = Keys.namespace(random.nextInt(25))

@@ -1,4 +1,4 @@
-/** What is done to a server, and what is measured of it. */
+/** The benchmark's workloads: the requests that they send, and their measurements. */
 @NullMarked
 package io.garboard.bench.workload;
 
