@@ -20,7 +20,7 @@ keyService:
 # Make a new data key when the present one is so old, or never. Left out: never.
 dataKeyRotation: 30d
 
-# How long keys in memory are used after the key service last answered, or forever. Left out: 1d.
+# How long keys in memory are used after the key service last responded, or forever. Left out: 1d.
 keepUnwrappedKeys: 1d
 
 # Values rewritten in the background in a second, at most: at the first encryption and after a new data key. Left out: 500.

@@ -31,7 +31,7 @@ public record ConnectionLimits(
         }
         if (connectionBytes <= 0 || allBytes < connectionBytes) {
             throw new IllegalArgumentException("max-connection-buffer-bytes: " + connectionBytes
-                    + ", max-buffer-bytes: " + allBytes + " (expected: > 0, and at least as much for all as for one)");
+                    + ", max-buffer-bytes: " + allBytes + " (expected: > 0, and max-buffer-bytes >= max-connection-buffer-bytes)");
         }
     }
 

@@ -39,7 +39,7 @@ final class Bucket {
                 bucket.rows.put(take(in, suffixBytes), take(in, valueBytes));
             }
         } catch (BufferUnderflowException e) {
-            throw new IllegalArgumentException("a bucket of long keys ends too early", e);
+            throw new IllegalArgumentException("a bucket of long keys is truncated", e);
         }
         return bucket;
     }

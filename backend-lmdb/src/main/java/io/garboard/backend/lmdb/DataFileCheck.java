@@ -56,7 +56,7 @@ final class DataFileCheck {
         } catch (DamagedException e) {
             throw corrupt(file, String.valueOf(e.getMessage()), e);
         } catch (EOFException e) {
-            throw corrupt(file, "it ends too early", e);
+            throw corrupt(file, "it is truncated", e);
         } catch (IOException e) {
             throw LmdbFailures.of(e, "read", file);
         }
@@ -66,14 +66,14 @@ final class DataFileCheck {
         ByteBuffer first = meta(new PageFile(in, META_BYTES), 0);
         int pageBytes = first.getInt(FREE_TREE_AT);
         boolean size = Integer.bitCount(pageBytes) == 1 && pageBytes >= PAGE_BYTES_MIN && pageBytes <= PAGE_BYTES_MAX;
-        DamagedException.unless(size, 0, "has no page size");
+        DamagedException.unless(size, 0, "has an invalid page size");
         PageFile file = new PageFile(in, pageBytes);
         ByteBuffer second = meta(file, pageBytes);
-        DamagedException.unless(second.getInt(FREE_TREE_AT) == pageBytes, 1, "has another page size than page 0");
+        DamagedException.unless(second.getInt(FREE_TREE_AT) == pageBytes, 1, "has a different page size than page 0");
         boolean firstIsNewer = first.getLong(TRANSACTION_AT) >= second.getLong(TRANSACTION_AT);
         ByteBuffer newer = firstIsNewer ? first : second;
         long lastPage = newer.getLong(LAST_PAGE_AT);
-        DamagedException.unless(lastPage > 0 && lastPage < Integer.MAX_VALUE, firstIsNewer ? 0 : 1, "has no last page");
+        DamagedException.unless(lastPage > 0 && lastPage < Integer.MAX_VALUE, firstIsNewer ? 0 : 1, "has an invalid last page number");
         new TreeCheck(file, lastPage).check(TreeRecord.at(newer, FREE_TREE_AT), TreeRecord.at(newer, MAIN_TREE_AT));
     }
 
@@ -83,12 +83,12 @@ final class DataFileCheck {
                 && page.getInt(MAGIC_AT) == MAGIC
                 && page.getInt(VERSION_AT) == VERSION
                 && (page.getShort(FILE_FLAGS_AT) & ~NO_SUBDIRECTORY) == INTEGER_KEY;
-        DamagedException.unless(good, position == 0 ? 0 : 1, "is no meta page");
+        DamagedException.unless(good, position == 0 ? 0 : 1, "is not a valid meta page");
         return page;
     }
 
     private static StorageException corrupt(Path file, String what, Exception cause) {
         return StorageException.damage(
-                "data file " + file + " is damaged: " + what + ": restore from a backup or from another member", cause);
+                "data file " + file + " is corrupt: " + what + ": restore from a backup or from another member", cause);
     }
 }

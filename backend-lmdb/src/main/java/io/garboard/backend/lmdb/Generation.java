@@ -165,7 +165,7 @@ final class Generation {
                 unlisted.add(env.openDbi(table.getName(), DbiFlags.MDB_CREATE));
             }
         } catch (LmdbException | IllegalArgumentException e) {
-            throw LmdbFailures.of(e, "make a table in", file);
+            throw LmdbFailures.of(e, "create a table in", file);
         }
     }
 
@@ -195,7 +195,7 @@ final class Generation {
             throw new StorageException(
                     StorageException.Kind.CORRUPT,
                     "cannot fsync " + file + ": " + e.getMessage()
-                            + ": what was written last may be lost; check the disk",
+                            + ": the latest commits may be lost; check the disk",
                     e);
         }
     }

@@ -35,7 +35,7 @@ final class Headroom {
         throw new StorageException(
                 StorageException.Kind.FULL,
                 "data file " + generation.file() + " has taken " + usedPages * pageBytes + " of " + info.mapSize
-                        + " bytes of its map, and the rest is kept for deleting: delete and compact, or raise "
+                        + " bytes of its map, and the rest is reserved for deletes: delete and compact, or raise "
                         + LmdbOptions.MAP_SIZE.name());
     }
 

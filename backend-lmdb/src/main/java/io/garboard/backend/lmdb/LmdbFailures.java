@@ -32,7 +32,7 @@ final class LmdbFailures {
         String what = "cannot " + doing + " " + file + ": " + e.getMessage();
         return switch (kind) {
             case FULL -> new StorageException(kind, what + ": make room on the disk, or raise " + advice(e), e);
-            case TRANSIENT -> new StorageException(kind, what + ": it may work the next time", e);
+            case TRANSIENT -> new StorageException(kind, what + ": a retry may succeed", e);
             case CORRUPT, REFUSED ->
                 isDamage(e)
                         ? StorageException.damage(what + ": restore from a backup or from another member", e)

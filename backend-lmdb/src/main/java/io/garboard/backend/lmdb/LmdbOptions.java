@@ -21,15 +21,15 @@ record LmdbOptions(long mapSizeBytes, int maxReaders, int reclaimMinFreePercent,
             "map-size-bytes",
             "0",
             "Address space reserved for the data file, in bytes, 1048576 to 70368744177664; 0 is the greater of 16 GiB and"
-                    + " four times the capacity. It takes no room on disk before it is needed.");
+                    + " four times the capacity. It uses no disk space until it is filled.");
     static final StorageOption MAX_READERS = new StorageOption(
             "max-readers", "2048", "The most read views that can be open at once, 8 to 65000; each takes 64 bytes.");
     static final StorageOption RECLAIM_MIN_FREE_PERCENT = new StorageOption(
             "reclaim-min-free-percent",
             "30",
-            "The data file is rewritten to give room back when at least this percentage of it is free, 0 to 100.");
+            "The data file is rewritten to reclaim space when at least this percentage of it is free, 0 to 100.");
     static final StorageOption RECLAIM_MIN_FREE_BYTES = new StorageOption(
-            "reclaim-min-free-bytes", "67108864", "... and at least this many bytes of it are free, 0 or more.");
+            "reclaim-min-free-bytes", "67108864", "The data file is rewritten to reclaim space only when at least this many bytes are free, 0 or more.");
 
     static final List<StorageOption> ALL =
             List.of(MAP_SIZE, MAX_READERS, RECLAIM_MIN_FREE_PERCENT, RECLAIM_MIN_FREE_BYTES);

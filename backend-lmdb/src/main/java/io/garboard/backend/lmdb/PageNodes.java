@@ -31,19 +31,19 @@ final class PageNodes {
         int lower = Short.toUnsignedInt(page.getShort(LOWER_AT));
         int upper = Short.toUnsignedInt(page.getShort(UPPER_AT));
         boolean room = lower > HEADER_BYTES && lower % 2 == 0 && lower <= upper && upper <= page.capacity();
-        unless(room, number, "has a damaged header");
+        unless(room, number, "has an invalid header");
         unless(page.getShort(FLAGS_AT) == (leaf ? LEAF : BRANCH), number, "is of the wrong kind");
         Node[] nodes = new Node[(lower - HEADER_BYTES) / 2];
         long[] places = new long[nodes.length];
         for (int i = 0; i < nodes.length; i++) {
             int offset = Short.toUnsignedInt(page.getShort(HEADER_BYTES + 2 * i));
-            unless(offset + Node.HEADER_BYTES <= page.capacity(), number, "has an entry that is not on it");
+            unless(offset + Node.HEADER_BYTES <= page.capacity(), number, "has an entry beyond its end");
             Node node = new Node(page, offset);
             unless(!leaf || hasKey(node), number, "has an entry without a key");
             nodes[i] = node;
             places[i] = ((long) offset << Integer.SIZE) | (leaf ? node.bytesInLeaf() : node.bytesInBranch());
         }
-        unless(sideBySide(places, upper, page.capacity()), number, "has entries that do not lie side by side");
+        unless(sideBySide(places, upper, page.capacity()), number, "has entries that overlap or leave gaps");
         return nodes;
     }
 

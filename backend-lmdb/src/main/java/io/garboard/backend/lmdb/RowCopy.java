@@ -99,7 +99,7 @@ final class RowCopy {
     /** Queues keys for the next steps to recopy. They must include every key changed since the previous call. */
     void bringOver(TouchedKeys keys) {
         if (!isThroughTouched()) {
-            throw new IllegalStateException("keys are left that were touched before");
+            throw new IllegalStateException("the previous touched keys have not all been copied");
         }
         touched = keys;
         broughtOver = 0;

@@ -52,9 +52,9 @@ final class TreeCheck {
     private void checkTree(TreeRecord tree, Content content, List<TreeRecord> tables)
             throws IOException, DamagedException {
         boolean plain = content == Content.FREE_PAGES || tree.flags() == 0;
-        unless(plain, tree.root(), "is the root of a tree of another kind");
+        unless(plain, tree.root(), "is the root of a tree with unexpected flags");
         if (!tree.isEmpty()) {
-            unless(tree.depth() > 0 && tree.depth() <= DEPTH_MAX, tree.root(), "is the root of a tree of no depth");
+            unless(tree.depth() > 0 && tree.depth() <= DEPTH_MAX, tree.root(), "is the root of a tree with an invalid depth");
             walk(tree.root(), tree.depth(), content, tables);
         }
     }
@@ -146,7 +146,7 @@ final class TreeCheck {
      */
     private void checkFreePages(ByteBuffer list, int offset, long listBytes, long number) throws DamagedException {
         long count = listBytes >= Long.BYTES ? list.getLong(offset) : -1;
-        unless(count >= 0 && count < listBytes / Long.BYTES, number, "has a damaged list of free pages");
+        unless(count >= 0 && count < listBytes / Long.BYTES, number, "has a corrupt list of free pages");
         long previous = Long.MAX_VALUE;
         for (int i = 1; i <= count; i++) {
             long free = list.getLong(offset + i * Long.BYTES);

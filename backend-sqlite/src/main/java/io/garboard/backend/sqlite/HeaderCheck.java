@@ -44,10 +44,10 @@ final class HeaderCheck {
             in.readFully(bytes);
             ByteBuffer header = ByteBuffer.wrap(bytes);
             if (!header.slice(0, MAGIC.length).equals(ByteBuffer.wrap(MAGIC))) {
-                throw corrupt(file, "it does not begin as a database of SQLite does");
+                throw corrupt(file, "it has no SQLite header");
             }
             if (header.getInt(APPLICATION_AT) != APPLICATION) {
-                throw corrupt(file, "its header is damaged, or it is not a database of this backend");
+                throw corrupt(file, "its header is invalid, or it is not a database of this backend");
             }
             long pageBytes = header.getShort(PAGE_SIZE_AT) == 1 ? 65_536 : header.getShort(PAGE_SIZE_AT);
             long expected = Integer.toUnsignedLong(header.getInt(PAGES_AT)) * pageBytes;
@@ -64,6 +64,6 @@ final class HeaderCheck {
 
     private static StorageException corrupt(Path file, String what) {
         return StorageException.damage(
-                "database " + file + " is damaged: " + what + ": restore from a backup or from another member");
+                "database " + file + " is corrupt: " + what + ": restore from a backup or from another member");
     }
 }

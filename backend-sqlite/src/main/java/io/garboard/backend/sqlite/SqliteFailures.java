@@ -39,7 +39,7 @@ final class SqliteFailures {
             case FULL ->
                 new StorageException(
                         kind, what + ": make room on the disk, or raise " + SqliteOptions.MAX_SIZE.name(), e);
-            case TRANSIENT -> new StorageException(kind, what + ": it may work the next time", e);
+            case TRANSIENT -> new StorageException(kind, what + ": a retry may succeed", e);
             case CORRUPT, REFUSED ->
                 isDamage(e) && CorruptionCheck.confirms(file)
                         ? StorageException.damage(what + ": restore from a backup or from another member", e)

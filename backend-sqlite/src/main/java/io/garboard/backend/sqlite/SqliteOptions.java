@@ -28,7 +28,7 @@ record SqliteOptions(long maxSizeBytes, int maxReaders, int reclaimMinFreePercen
     static final StorageOption RECLAIM_MIN_FREE_PERCENT = new StorageOption(
             "reclaim-min-free-percent",
             "10",
-            "Room is given back to the file system while at least this percentage of the database is free, 0 to 100.");
+            "Space is returned to the file system while at least this percentage of the database is free, 0 to 100.");
 
     static final List<StorageOption> ALL = List.of(MAX_SIZE, MAX_READERS, RECLAIM_MIN_FREE_PERCENT);
 

@@ -169,7 +169,7 @@ final class SqliteStorage implements StateMachineStorage {
             database.noteFailedForce();
             throw new StorageException(
                     StorageException.Kind.CORRUPT,
-                    "cannot fsync " + database.wal() + ": " + e + ": what was written last may be lost; check the disk",
+                    "cannot fsync " + database.wal() + ": " + e + ": the latest commits may be lost; check the disk",
                     e);
         }
     }

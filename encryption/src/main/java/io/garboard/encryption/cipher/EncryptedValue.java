@@ -136,7 +136,7 @@ final class EncryptedValue {
                     FOREIGN_KEYRING,
                     number,
                     "the value was encrypted with epoch " + Integer.toUnsignedString(number) + " of keyring "
-                            + Keyring.Id.read(bytes, offset + KEYRING_OFFSET) + ", another cluster's; this one's is "
+                            + Keyring.Id.read(bytes, offset + KEYRING_OFFSET) + ", another cluster's; this cluster's keyring is "
                             + keyring.id());
         }
         Keyring.Epoch epoch = keyring.epoch(number)

@@ -137,7 +137,7 @@ public final class KeyringUnwrapper implements UnwrappedKeyring.Source, AutoClos
                         .orElse("it has not been contacted yet");
         String expiry = expired
                 ? "keys were wiped from memory " + settings.keepMillis() / 1000
-                        + " s after the key service last answered; "
+                        + " s after the key service last responded; "
                 : "";
         return "the keyring is not unwrapped: " + expiry + "key service '" + editor.provider() + "': " + why;
     }

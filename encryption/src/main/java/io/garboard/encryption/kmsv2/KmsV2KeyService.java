@@ -61,8 +61,8 @@ final class KmsV2KeyService implements KeyEncryptionService {
             if (!response.getKeyId().equals(current) && !response.getKeyId().equals(check().currentKeyId())) {
                 throw new KeyServiceException(
                         UNAVAILABLE,
-                        contract.name() + " encrypts with key " + response.getKeyId() + " and calls " + current
-                                + " the current one: is it rotating?");
+                        contract.name() + " encrypts with key " + response.getKeyId() + " but reports " + current
+                                + " as current: is a key rotation in progress?");
             }
             KmsWrapped wrapped = KmsWrapped.newBuilder()
                     .setVersion(WRAPPED_VERSION)

@@ -43,20 +43,20 @@ record PluginContract(String name) {
         int size = response.getCiphertext().size();
         if (size == 0 || size > CIPHERTEXT_BYTES_MAX) {
             throw invalid(
-                    "answered with a ciphertext of " + size + " bytes (expected: 1 to " + CIPHERTEXT_BYTES_MAX + ")");
+                    "returned a ciphertext of " + size + " bytes (expected: 1 to " + CIPHERTEXT_BYTES_MAX + ")");
         }
         checkKeyId(response.getKeyId());
         int annotationsBytes = 0;
         for (Map.Entry<String, ByteString> annotation :
                 response.getAnnotationsMap().entrySet()) {
             if (!DOMAIN_NAME.matcher(annotation.getKey()).matches()) {
-                throw invalid("answered with an annotation whose key is not a domain name");
+                throw invalid("returned an annotation whose key is not a domain name");
             }
             annotationsBytes +=
                     annotation.getKey().length() + annotation.getValue().size();
         }
         if (annotationsBytes > ANNOTATIONS_BYTES_MAX) {
-            throw invalid("answered with annotations of " + annotationsBytes + " bytes (expected: at most "
+            throw invalid("returned annotations of " + annotationsBytes + " bytes (expected: at most "
                     + ANNOTATIONS_BYTES_MAX + ")");
         }
         return response;
@@ -65,7 +65,7 @@ record PluginContract(String name) {
     private void checkKeyId(String keyId) throws KeyServiceException {
         int length = keyId.getBytes(StandardCharsets.UTF_8).length;
         if (length == 0 || length > KEY_ID_BYTES_MAX || keyId.chars().anyMatch(Character::isISOControl)) {
-            throw invalid("answered with a key_id of " + length + " bytes (expected: 1 to " + KEY_ID_BYTES_MAX
+            throw invalid("returned a key_id of " + length + " bytes (expected: 1 to " + KEY_ID_BYTES_MAX
                     + ", without control characters)");
         }
     }
@@ -91,7 +91,7 @@ record PluginContract(String name) {
                     default -> UNAVAILABLE;
                 };
         return new KeyServiceException(
-                kind, name + " did not answer " + method + ": " + describe(failure) + advice(failure), failure);
+                kind, name + " failed on " + method + ": " + describe(failure) + advice(failure), failure);
     }
 
     String describe(StatusRuntimeException failure) {

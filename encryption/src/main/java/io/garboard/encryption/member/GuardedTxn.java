@@ -96,7 +96,7 @@ final class GuardedTxn {
             start();
         } else {
             call.callback.fail(
-                    EtcdError.TIMEOUT, "garboard: what the transaction compares with was changed all the time");
+                    EtcdError.TIMEOUT, "garboard: the values that the transaction depends on kept changing; retry it");
         }
     }
 

@@ -56,7 +56,7 @@ final class KeyServiceChange {
         for (MemberAnswer member : members) {
             PeerEncryptionResponse answer = member.answer();
             if (answer == null) {
-                obstacles.add(member.name() + " does not answer");
+                obstacles.add(member.name() + " does not respond");
             } else if (answer.getProbe().isEmpty()) {
                 obstacles.add(member.name() + " has no previousKeyServices, or cannot use its keyService");
             }

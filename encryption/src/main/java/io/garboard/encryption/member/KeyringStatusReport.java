@@ -78,7 +78,7 @@ final class KeyringStatusReport {
         }
         List<String> dissenters = peers.dissenters(members);
         if (!dissenters.isEmpty()) {
-            lines.add("configured otherwise than this member: " + String.join(", ", dissenters));
+            lines.add("configured differently than this member: " + String.join(", ", dissenters));
         }
         boolean isChanging = keyring != null && serviceChange.isPending(keyring);
         lines.add(line(unwrapper.serviceStatus(), isChanging));
@@ -104,7 +104,7 @@ final class KeyringStatusReport {
         for (MemberAnswer member : members) {
             PeerEncryptionResponse answer = member.answer();
             if (answer == null) {
-                obstacles.add(member.name() + " does not answer");
+                obstacles.add(member.name() + " does not respond");
             } else if (answer.getPurgeUnsupported()) {
                 obstacles.add("the backend of " + member.name() + " cannot erase them");
             } else if (answer.getPurgedVersion() < state.getVersion()) {
@@ -135,7 +135,7 @@ final class KeyringStatusReport {
                 : ", " + reencryption.getUnreadable() + " unreadable and left as they are";
         return reencryption.getComplete()
                 ? "stored values: all as they should be, " + reencryption.getRewritten() + " rewritten" + unreadable
-                : "stored values: looked at up to revision " + EncryptionMetrics.reachedRevision(reencryption) + " of "
+                : "stored values: scanned up to revision " + EncryptionMetrics.reachedRevision(reencryption) + " of "
                         + reencryption.getEndRevision() + ", " + reencryption.getRewritten() + " rewritten"
                         + unreadable;
     }
@@ -143,7 +143,7 @@ final class KeyringStatusReport {
     private static String line(ServiceStatus state, boolean isChanging) {
         String health = state.failure().isEmpty() ? "ok" : state.failure();
         String since = state.millisSinceAnswer().isPresent()
-                ? ", last answered " + state.millisSinceAnswer().getAsLong() / 1000 + " s ago"
+                ? ", last responded " + state.millisSinceAnswer().getAsLong() / 1000 + " s ago"
                 : "";
         String rewrap = state.rewrapNeeded() && !isChanging
                 ? ", rotate-kek is due: its current key is " + state.currentKeyId()

@@ -140,7 +140,7 @@ final class PeerEncryptionPoll {
         List<String> obstacles = new ArrayList<>();
         for (MemberAnswer member : answers) {
             if (member.answer() == null) {
-                obstacles.add(member.name() + " does not answer");
+                obstacles.add(member.name() + " does not respond");
             } else if (!hasUnwrapped(member, keyring, keyring.newest().number())) {
                 obstacles.add(member.name() + " has not unwrapped it");
             }
@@ -167,7 +167,7 @@ final class PeerEncryptionPoll {
         for (MemberAnswer member : answers) {
             PeerEncryptionResponse answer = member.answer();
             if (answer == null) {
-                obstacles.add(member.name() + " does not answer");
+                obstacles.add(member.name() + " does not respond");
             } else if (answer.getForgottenIndex() < completeIndex) {
                 obstacles.add(member.name() + " keeps entries from " + (answer.getForgottenIndex() + 1) + " on, up to "
                         + completeIndex + " may need it");

@@ -26,7 +26,7 @@ public final class Pkcs11KeyServiceProvider implements KeyEncryptionServiceProvi
     static final KeyServiceOption KEY_LABEL_PREFIX = KeyServiceOption.optional(
             "keyLabelPrefix",
             "garboard-",
-            "AES keys whose label is this and a number are used; the highest number is the current one.");
+            "Prefix of the labels of the AES keys. A number follows it; the highest is the current key.");
     static final KeyServiceOption PIN_FILE = KeyServiceOption.optional(
             "pinFile", "", "File that holds the PIN or password, read at every login; empty for pinVariable.");
     static final KeyServiceOption PIN_VARIABLE = KeyServiceOption.optional(

@@ -71,7 +71,7 @@ final class KubernetesLogin implements VaultClient.Tokens {
         if (status != 200 || issued.isEmpty()) {
             throw new KeyServiceException(
                     status >= 429 ? KeyServiceException.Kind.UNAVAILABLE : KeyServiceException.Kind.REFUSED,
-                    anonymous.name() + " answered the login of role " + role + " at auth/" + mount + " with status "
+                    anonymous.name() + " responded to the login of role " + role + " at auth/" + mount + " with status "
                             + status + VaultKeyService.errors(response)
                             + ". Check the role's ServiceAccount, namespace and audience, and that Vault reaches the API server");
         }

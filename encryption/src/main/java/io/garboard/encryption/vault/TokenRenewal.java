@@ -107,7 +107,7 @@ final class TokenRenewal implements AutoCloseable {
             lastWarning = "";
         }
         ttlSeconds = granted;
-        status = granted == 0 ? "; its token does not end" : "; its token was renewed for " + granted + " s";
+        status = granted == 0 ? "; its token does not expire" : "; its token was renewed for " + granted + " s";
         return true;
     }
 

@@ -125,7 +125,7 @@ final class VaultKeyService implements KeyEncryptionService {
 
     private KeyServiceException invalid(String operation, String what) {
         return new KeyServiceException(
-                INVALID_ANSWER, client.name() + " answered " + operation + " of key " + keyName + " with " + what);
+                INVALID_ANSWER, client.name() + " responded to " + operation + " of key " + keyName + " with " + what);
     }
 
     /** @param onBadRequest the failure kind for status 400, which Vault returns for any unusable argument */
@@ -156,7 +156,7 @@ final class VaultKeyService implements KeyEncryptionService {
         }
         throw new KeyServiceException(
                 kind,
-                client.name() + " answered " + operation + " of key " + mount + "/" + keyName + " with status "
+                client.name() + " responded to " + operation + " of key " + mount + "/" + keyName + " with status "
                         + answer.statusCode() + errors(answer));
     }
 

@@ -29,16 +29,16 @@ public final class VaultKeyServiceProvider implements KeyEncryptionServiceProvid
     static final KeyServiceOption TOKEN_VARIABLE = KeyServiceOption.optional(
             "tokenVariable", "VAULT_TOKEN", "Environment variable that holds the token, if there is no tokenFile.");
     static final KeyServiceOption RENEW_TOKEN = KeyServiceOption.optional(
-            "renewToken", "true", "Whether the token is renewed at half its time; false if an agent does it.");
+            "renewToken", "true", "Whether the token is renewed at half its TTL; false if an agent does it.");
     static final KeyServiceOption CA_FILE =
             KeyServiceOption.optional("caFile", "", "Certificates to trust, PEM; empty for those that Java trusts.");
     static final KeyServiceOption DERIVED = KeyServiceOption.optional(
-            "derived", "false", "Whether the key was made with derived=true, and wants a context with each call.");
+            "derived", "false", "Whether the key was created with derived=true, so that each call needs a context.");
 
     static final KeyServiceOption ROLE = KeyServiceOption.optional(
             "kubernetesRole", "", "Role of Vault's Kubernetes auth method to log in with; empty to use a token.");
     static final KeyServiceOption AUTH_MOUNT =
-            KeyServiceOption.optional("kubernetesMount", "kubernetes", "Path of that method, below auth/.");
+            KeyServiceOption.optional("kubernetesMount", "kubernetes", "Path of the Kubernetes auth method, below auth/.");
     static final KeyServiceOption ACCOUNT_TOKEN_FILE = KeyServiceOption.optional(
             "kubernetesTokenFile",
             "/etc/garboard/vault/token",

@@ -26,7 +26,7 @@ record VaultToken(Optional<Path> file, String variable, UnaryOperator<@Nullable 
         }
         String stripped = token.strip();
         if (!stripped.chars().allMatch(c -> c > ' ' && c < 127)) {
-            throw new KeyServiceException(REFUSED, "what is in " + source() + " is not a token");
+            throw new KeyServiceException(REFUSED, "the content of " + source() + " is not a token");
         }
         return stripped;
     }

@@ -100,7 +100,7 @@ final class KeyringUnwrapperTest {
         unwrapper.step();
         assertThat(unwrapper.keyring()).isNull();
         assertThat(unwrapper.reason())
-                .contains("wiped from memory 3600 s after the key service last answered")
+                .contains("wiped from memory 3600 s after the key service last responded")
                 .contains("UNAVAILABLE");
         assertThat(held.unwrappedEpochs()).isEmpty();
 

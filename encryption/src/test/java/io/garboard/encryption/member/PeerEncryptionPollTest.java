@@ -64,7 +64,7 @@ class PeerEncryptionPollTest {
         assertThat(mayActivate(self(open(keyring, 1, 2)), behind)).isFalse();
         assertThat(PeerEncryptionPoll.obstaclesToActivation(
                         keyring, List.of(self(open(keyring, 1, 2)), behind, silent("m3"))))
-                .containsExactly("m2 has not unwrapped it", "m3 does not answer");
+                .containsExactly("m2 has not unwrapped it", "m3 does not respond");
         assertThat(mayActivate(self(open(keyring, 1, 2)), other("m2", open(keyring, 1, 2))))
                 .isTrue();
     }
@@ -166,6 +166,6 @@ class PeerEncryptionPollTest {
                 .isEmpty();
         assertThat(PeerEncryptionPoll.obstaclesToRetirement(
                         reencryption(true, 0), List.of(self(forgotten(100)), other("m2", forgotten(99)), silent("m3"))))
-                .containsExactly("m2 keeps entries from 100 on, up to 100 may need it", "m3 does not answer");
+                .containsExactly("m2 keeps entries from 100 on, up to 100 may need it", "m3 does not respond");
     }
 }

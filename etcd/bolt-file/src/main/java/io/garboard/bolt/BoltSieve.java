@@ -58,7 +58,7 @@ public final class BoltSieve implements BoltSource {
             // The file's hash is verified only at the end, so keep a corrupt length from exhausting the heap.
             if (overflow > Runtime.getRuntime().maxMemory() / 6 / PAGE_BYTES) {
                 throw new BoltFormatException("page " + number
-                        + " has a corrupt header, or needs a larger heap for its " + overflow + " further pages");
+                        + " has a corrupt header, or needs a larger heap for its " + overflow + " overflow pages");
             }
             if (overflow > 0) {
                 ByteBuffer rest = read(in, overflow);

@@ -191,7 +191,7 @@ public final class BoltWriter {
         emit(buckets);
         if (!measures && nextPage != pagesExpected) {
             throw new IllegalStateException(
-                    "other rows than were measured: " + nextPage + " pages instead of " + pagesExpected);
+                    "the rows differ from those measured: " + nextPage + " pages instead of " + pagesExpected);
         }
         return nextPage;
     }

@@ -184,7 +184,7 @@ final class DirectCall implements UpstreamCall {
         } else if (end || !"200".contentEquals(String.valueOf(headers.status()))) {
             connection.forget(stream);
             end(
-                    Status.UNAVAILABLE.withDescription("the upstream answered with HTTP status " + headers.status()
+                    Status.UNAVAILABLE.withDescription("the upstream responded with HTTP status " + headers.status()
                             + "; check that it is an etcd endpoint"),
                     false);
         }
@@ -195,7 +195,7 @@ final class DirectCall implements UpstreamCall {
             Status status = Status.fromCodeValue(Integer.parseInt(code.toString()));
             return text == null ? status : status.withDescription(percentDecode(text.toString()));
         } catch (NumberFormatException e) {
-            return Status.UNKNOWN.withDescription("the upstream answered with gRPC status \"" + code + "\"");
+            return Status.UNKNOWN.withDescription("the upstream responded with gRPC status \"" + code + "\"");
         }
     }
 

@@ -78,7 +78,7 @@ final class UnaryCall<O extends MessageLite> implements UpstreamCall.Listener {
         } else if (!status.isOk()) {
             UpstreamFailure.of(status).tell(callback);
         } else if (message == null) {
-            callback.fail(EtcdError.UPSTREAM_FAILED, "the upstream gave no answer");
+            callback.fail(EtcdError.UPSTREAM_FAILED, "the upstream sent no response");
         } else if (rows == null) {
             succeed(message);
         } else {
@@ -97,7 +97,7 @@ final class UnaryCall<O extends MessageLite> implements UpstreamCall.Listener {
         try {
             response = method.parse(message);
         } catch (InvalidProtocolBufferException e) {
-            callback.fail(EtcdError.UPSTREAM_FAILED, "the upstream's answer cannot be read");
+            callback.fail(EtcdError.UPSTREAM_FAILED, "the upstream's response cannot be parsed");
             return;
         }
         callback.succeed(response);

@@ -77,7 +77,7 @@ final class UpstreamMonitor implements AutoCloseable {
         long began = System.nanoTime();
         while (!look()) {
             if (TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - began) > timeoutMillis) {
-                throw new IOException("no answer from " + endpoints.describeFailures());
+                throw new IOException("no response from " + endpoints.describeFailures());
             }
             TimeUnit.MILLISECONDS.sleep(INTERVAL_MILLIS);
         }
@@ -146,7 +146,7 @@ final class UpstreamMonitor implements AutoCloseable {
             }
             troubles.add(endpoints.url(endpoint) + ": " + (cause == null ? e : cause.getMessage()));
         } catch (TimeoutException e) {
-            String trouble = endpoints.url(endpoint) + " has not answered for " + ANSWER_MILLIS + " ms";
+            String trouble = endpoints.url(endpoint) + " has not responded for " + ANSWER_MILLIS + " ms";
             troubles.add(trouble);
             if (++silences[endpoint] == SILENCES_MAX) {
                 // The host may have died silently. If it is only busy, clients simply reopen their watches.

@@ -16,12 +16,12 @@ final class ChainCheck {
     /** Checks the chain's next file, and throws {@link UnreadableBackupException} if it does not fit. */
     void accept(BackupFile file, SavedState state, ByteString sha256) throws IOException {
         if (!file.isFormat2() && state.appliedIndex() != file.index()) {
-            throw new UnreadableBackupException(file, "its content is of log index " + state.appliedIndex());
+            throw new UnreadableBackupException(file, "its content has Raft index " + state.appliedIndex());
         }
         if (file.isMarked()) {
             BackupLineage lineage = state.lineage();
             if (!Timeline.latest(lineage).equals(file.timeline())) {
-                throw new UnreadableBackupException(file, "its content is of another timeline");
+                throw new UnreadableBackupException(file, "its content belongs to another timeline");
             }
             if (parent != null && !descends(file, lineage, parent)) {
                 throw new UnreadableBackupException(file, "its content does not descend from " + parent.name());

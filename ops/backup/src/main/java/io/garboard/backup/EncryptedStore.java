@@ -269,7 +269,7 @@ public final class EncryptedStore implements BackupStore {
         try {
             return new AesGcmHkdfStreaming(secret, "HmacSha256", KEY_BYTES, SEGMENT_BYTES, 0);
         } catch (GeneralSecurityException e) {
-            throw new IOException("backups cannot be encrypted by this Java: " + e, e);
+            throw new IOException("this Java runtime cannot encrypt backups: " + e, e);
         }
     }
 

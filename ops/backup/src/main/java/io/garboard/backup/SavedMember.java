@@ -86,7 +86,7 @@ public record SavedMember(BackupService service, long clusterId, Path newHistory
             return Answers.ask(request).get();
         } catch (ExecutionException e) {
             throw new IOException(
-                    "the member does not answer: "
+                    "a request to the member failed: "
                             + Objects.requireNonNull(e.getCause()).getMessage(),
                     e);
         }

@@ -48,7 +48,7 @@ class ChainCheckTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"1, 1, does not descend from", "2, 1, is of another timeline", "1, 2, is of log index"})
+    @CsvSource({"1, 1, does not descend from", "2, 1, belongs to another timeline", "1, 2, has Raft index"})
     void aForeignFileIsRefused(long timeline, int position, String error) throws Exception {
         MemoryStore store = backups(1, "ours");
         MemoryStore other = backups(timeline, "theirs");

@@ -35,7 +35,7 @@ public final class Answer<T> implements ResponseCallback<T> {
         try {
             return future.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (TimeoutException e) {
-            throw new IOException("the member has not answered within " + TIMEOUT_SECONDS + " s", e);
+            throw new IOException("the member has not responded within " + TIMEOUT_SECONDS + " s", e);
         } catch (ExecutionException e) {
             Throwable reason = e.getCause();
             throw new IOException(reason == null ? null : reason.getMessage(), e);

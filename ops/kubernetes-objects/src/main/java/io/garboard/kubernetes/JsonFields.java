@@ -39,12 +39,12 @@ final class JsonFields {
     static Map<String, @Nullable Object> read(ByteString text) throws IOException {
         try (JsonParser json = JSON.createParser(text.newInput())) {
             if (json.nextToken() != JsonToken.START_OBJECT) {
-                throw new IOException("no object in JSON");
+                throw new IOException("not a JSON object");
             }
             JsonFields reader = new JsonFields(json);
             Map<String, @Nullable Object> fields = reader.object();
             if (reader.values < YamlText.MAX_VALUES && json.nextToken() != null) {
-                throw new IOException("more than an object in JSON");
+                throw new IOException("trailing data after the JSON object");
             }
             return fields;
         }
@@ -54,7 +54,7 @@ final class JsonFields {
     static Map<String, @Nullable Object> readHead(ByteString text) throws IOException {
         try (JsonParser json = DEEP_JSON.createParser(text.newInput())) {
             if (json.nextToken() != JsonToken.START_OBJECT) {
-                throw new IOException("no object in JSON");
+                throw new IOException("not a JSON object");
             }
             JsonFields reader = new JsonFields(json);
             Map<String, @Nullable Object> fields = new TreeMap<>();

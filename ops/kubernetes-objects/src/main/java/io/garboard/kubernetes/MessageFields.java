@@ -114,7 +114,7 @@ final class MessageFields {
             case INT32 -> in.readInt32();
             case INT64 -> in.readInt64();
             case MESSAGE -> message(in, field.getMessageType());
-            default -> throw new IOException("no field of Kubernetes: " + field);
+            default -> throw new IOException("unsupported field type: " + field);
         };
     }
 
@@ -154,7 +154,7 @@ final class MessageFields {
             return format.format(Instant.ofEpochSecond(
                     (long) fields.getOrDefault("seconds", 0L), (int) fields.getOrDefault("nanos", 0)));
         } catch (DateTimeException | ArithmeticException e) {
-            throw new IOException("no time: " + fields, e);
+            throw new IOException("invalid timestamp: " + fields, e);
         }
     }
 

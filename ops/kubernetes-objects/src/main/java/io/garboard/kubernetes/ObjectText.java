@@ -37,7 +37,7 @@ public final class ObjectText {
                 // The value is not valid JSON, but may still be plain text.
             }
         }
-        return isText(value) ? YamlText.bounded(value.toStringUtf8()) : comment(value, "that are no Kubernetes object");
+        return isText(value) ? YamlText.bounded(value.toStringUtf8()) : comment(value, "that are not a Kubernetes object");
     }
 
     private static boolean isText(ByteString value) {
@@ -56,7 +56,7 @@ public final class ObjectText {
             }
             return object(envelope.fields(type.get()));
         } catch (IOException e) {
-            return comment(value.substring(Envelope.MARK.size()), "of a damaged Kubernetes object");
+            return comment(value.substring(Envelope.MARK.size()), "of a corrupt Kubernetes object");
         }
     }
 

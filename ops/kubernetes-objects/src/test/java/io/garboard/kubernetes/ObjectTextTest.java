@@ -94,8 +94,8 @@ class ObjectTextTest {
         assertThat(ObjectText.yaml(stored("example.com/v1", "Thing\nx", ByteString.copyFromUtf8("abc"))))
                 .isEqualTo("# 3 bytes of a kind that is not known here: example.com/v1 Thing?x\n");
         assertThat(ObjectText.yaml(stored("v1", "Pod", ByteString.copyFromUtf8("abc"))))
-                .matches("# \\d+ bytes of a damaged Kubernetes object\n");
-        assertThat(yaml("\1\2\3")).isEqualTo("# 3 bytes that are no Kubernetes object\n");
+                .matches("# \\d+ bytes of a corrupt Kubernetes object\n");
+        assertThat(yaml("\1\2\3")).isEqualTo("# 3 bytes that are not a Kubernetes object\n");
     }
 
     @Test

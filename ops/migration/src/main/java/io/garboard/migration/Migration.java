@@ -98,8 +98,8 @@ public final class Migration implements AutoCloseable {
         scheduler.start(renewals);
         alignCompaction();
         if (source.value(ProxyKeys.ENCRYPTION) != null) {
-            progress.accept("proxies keep the state of encryption in " + source.name()
-                    + ": what they have encrypted can be" + " read at " + target.name() + " through proxies alone");
+            progress.accept("proxies keep their encryption state in " + source.name()
+                    + ": what they have encrypted can be" + " read at " + target.name() + " only through proxies");
         }
     }
 
@@ -246,7 +246,7 @@ public final class Migration implements AutoCloseable {
             follow(NEARLY_ALL_BEHIND);
             if (!isFenced) {
                 // Warms the page cache. Otherwise HashKV would read from disk while it blocks writes.
-                progress.accept("reading all that " + source.name() + " has once");
+                progress.accept("warming the page cache of " + source.name() + " before the comparison");
                 source.warm();
                 follow(NEARLY_ALL_BEHIND);
             }

@@ -166,7 +166,7 @@ final class RevisionWriter {
         try {
             return one.outcome.get(ANSWER_SECONDS, TimeUnit.SECONDS);
         } catch (ExecutionException e) {
-            throw new IllegalStateException("an outcome is a text", e);
+            throw new IllegalStateException("an outcome never completes exceptionally", e);
         } catch (TimeoutException e) {
             return "timed out after " + ANSWER_SECONDS + " s";
         }

@@ -50,7 +50,7 @@ public final class BackupRequests {
             reply.fail(Status.FAILED_PRECONDITION.withDescription("garboard: " + e.getMessage()));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            reply.fail(Status.UNAVAILABLE.withDescription("garboard: the member stops"));
+            reply.fail(Status.UNAVAILABLE.withDescription("garboard: the member is stopping"));
         }
     }
 }

@@ -42,7 +42,7 @@ public final class KeyringRequests {
         if (!caller.is(Role.KEYRING_ADMINISTRATOR)) {
             reply.fail(Status.PERMISSION_DENIED.withDescription(
                     caller.name().isEmpty()
-                            ? "garboard: the keyring is for clients with a verified certificate"
+                            ? "garboard: keyring requests require a verified certificate"
                             : "garboard: " + caller.name()
                                     + " is not among the administrators of the encryption config"));
             return false;

@@ -48,7 +48,7 @@ public interface HttpStream {
 
     /** Sets the request's flow-control window. With 0, the client gets no further credit. Only for gRPC. */
     default void window(int bytes) {
-        throw new UnsupportedOperationException("this stream's window is the HTTP library's");
+        throw new UnsupportedOperationException("Armeria manages this stream's window");
     }
 
     /** Stops reading the request body, which may be signaled to the client. Idempotent. */

@@ -81,7 +81,7 @@ public final class ConsolePages {
         HttpRequest own = withoutOwnOrigin(ctx, request);
         if (!own.headers().contains(HttpHeaderNames.ORIGIN)
                 && CHANGES.matcher(ctx.path()).matches()) {
-            LOG.info("asked in the console: path={} client={}", ctx.path(), ctx.remoteAddress());
+            LOG.info("change requested in the console: path={} client={}", ctx.path(), ctx.remoteAddress());
         }
         if (isOpen(ctx.sessionProtocol().isTls())) {
             // This header makes the page warn that the console is unprotected.

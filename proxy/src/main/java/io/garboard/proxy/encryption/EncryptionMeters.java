@@ -37,12 +37,12 @@ public final class EncryptionMeters {
         state(
                 core,
                 "walk_revisions_left",
-                "Revisions whose values may still be on an old epoch, or in clear.",
+                "Revisions whose values may still be unencrypted, or encrypted with an old data key.",
                 EncryptionMetrics::revisionsLeft);
         state(
                 core,
                 "walk_rewritten",
-                "Rows that the re-encryption under way, or the last one, has rewritten.",
+                "Rows rewritten by the current or last re-encryption.",
                 s -> s.getReencryption().getRewritten());
         state(core, "unreadable_rows", "Rows that the re-encryption could not decrypt.", s -> s.getReencryption()
                 .getUnreadable());
@@ -51,12 +51,12 @@ public final class EncryptionMeters {
         gauge(
                 encryption.cache(),
                 "opened_values_bytes",
-                "Memory that values kept after they were decrypted fill.",
+                "Memory used by the cache of decrypted values.",
                 DecryptedValueCache::usedBytes);
         gauge(
                 encryption,
                 "open_epochs",
-                "Epochs whose seeds are unwrapped in this member's memory.",
+                "Data keys that are unwrapped in this member's memory.",
                 MemberEncryption::unwrappedEpochs);
     }
 
@@ -75,12 +75,12 @@ public final class EncryptionMeters {
         gauge(
                 unwrapper,
                 "key_service_up",
-                "Whether the key service's last answer was a good one.",
+                "Whether the last call to the key service succeeded.",
                 u -> u.serviceStatus().failure().isEmpty() ? 1 : 0);
         gauge(
                 unwrapper,
                 "key_service_seconds_since_answer",
-                "Since the key service last answered well.",
+                "Seconds since the last successful call to the key service.",
                 u -> u.serviceStatus().millisSinceAnswer().isPresent()
                         ? u.serviceStatus().millisSinceAnswer().getAsLong() / 1e3
                         : Double.NaN);
@@ -103,7 +103,7 @@ public final class EncryptionMeters {
     private void lookUps(DecryptedValueCache cache, String outcome, ToDoubleFunction<DecryptedValueCache> count) {
         FunctionCounter.builder("garboard_encryption_opened_values_total", cache, count)
                 .tags("outcome", outcome)
-                .description("Values that were looked for among those that were decrypted before.")
+                .description("Lookups in the cache of decrypted values.")
                 .register(registry);
     }
 

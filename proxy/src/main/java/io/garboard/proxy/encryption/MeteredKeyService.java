@@ -67,7 +67,7 @@ public final class MeteredKeyService implements KeyEncryptionService {
     private void count(String operation, String outcome, long startedNanos) {
         Timer.builder("garboard_encryption_key_service_call_duration_seconds")
                 .tags("provider", provider, "operation", operation, "outcome", outcome)
-                .description("Calls to the key service.")
+                .description("Duration of calls to the key service.")
                 .register(registry)
                 .record(System.nanoTime() - startedNanos, TimeUnit.NANOSECONDS);
     }

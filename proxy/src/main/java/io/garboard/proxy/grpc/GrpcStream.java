@@ -141,7 +141,7 @@ final class GrpcStream implements HttpStream {
                 http2.flush(ctx);
             }
         } catch (Http2Exception e) {
-            throw new IllegalStateException("these bytes came on this stream", e);
+            throw new IllegalStateException("cannot return consumed bytes to the flow-control window", e);
         }
     }
 
@@ -154,7 +154,7 @@ final class GrpcStream implements HttpStream {
         try {
             flow.incrementWindowSize(stream, bytes - flow.initialWindowSize(stream));
         } catch (Http2Exception e) {
-            throw new IllegalStateException("a window of " + bytes + " bytes is valid", e);
+            throw new IllegalStateException("cannot set the flow-control window to " + bytes + " bytes", e);
         }
         http2.flush(ctx);
     }

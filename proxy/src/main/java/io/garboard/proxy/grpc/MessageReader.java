@@ -215,7 +215,7 @@ final class MessageReader implements HttpCall.BodyReader {
                 problem = GrpcErrors.undecompressable("failed to read decompressed data", text(e));
             } catch (StackOverflowError e) {
                 // GZIPInputStream recurses once for each concatenated gzip member.
-                problem = GrpcErrors.undecompressable("failed to read decompressed data", "too many pieces");
+                problem = GrpcErrors.undecompressable("failed to read decompressed data", "too many concatenated gzip members");
             } finally {
                 message.release();
             }

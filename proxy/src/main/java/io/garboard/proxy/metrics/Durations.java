@@ -17,8 +17,8 @@ public final class Durations {
 
     /** The histograms, under etcd's metric names. Each bucket's bound is twice the previous one. */
     public enum Kind {
-        WAL_FSYNC("etcd_disk_wal_fsync_duration_seconds", 1_000, 14, "The latency distributions of fsync of the log."),
-        WAL_WRITE("etcd_disk_wal_write_duration_seconds", 1_000, 14, "The latency distributions of writing the log."),
+        WAL_FSYNC("etcd_disk_wal_fsync_duration_seconds", 1_000, 14, "The latency distribution of WAL fsyncs."),
+        WAL_WRITE("etcd_disk_wal_write_duration_seconds", 1_000, 14, "The latency distribution of WAL writes."),
         BACKEND_COMMIT(
                 "etcd_disk_backend_commit_duration_seconds",
                 1_000,
@@ -28,7 +28,7 @@ public final class Durations {
                 "etcd_disk_backend_defrag_duration_seconds",
                 100_000,
                 13,
-                "The latency distribution of giving space back."),
+                "The latency distribution of backend defragmentation."),
         BACKEND_SNAPSHOT(
                 "etcd_disk_backend_snapshot_duration_seconds", 10_000, 17, "The latency distribution of snapshots."),
         SNAPSHOT_SAVE(
@@ -36,7 +36,7 @@ public final class Durations {
                 100_000,
                 10,
                 "Time to receive and store a peer's snapshot."),
-        HASH("etcd_mvcc_hash_duration_seconds", 10_000, 15, "The latency distribution of hashing everything."),
+        HASH("etcd_mvcc_hash_duration_seconds", 10_000, 15, "The latency distribution of hashing the whole store."),
         HASH_REVISION(
                 "etcd_mvcc_hash_rev_duration_seconds",
                 10_000,
@@ -69,7 +69,7 @@ public final class Durations {
             observers.put(kind, register(kind, registry));
         }
         Gauge.builder("etcd_disk_defrag_inflight", defragmentations, AtomicInteger::get)
-                .description("Whether or not space is being given back.")
+                .description("Whether a defragmentation is running.")
                 .register(registry);
     }
 

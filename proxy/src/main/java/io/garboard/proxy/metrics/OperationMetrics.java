@@ -23,7 +23,7 @@ final class OperationMetrics implements OperationObserver {
     OperationMetrics(MeterRegistry meters, Histograms histograms) {
         Histogram request = histograms.doubling(
                 "etcd_server_request_duration_seconds",
-                "Time to answer a request, with the wait for consensus.",
+                "Time to serve a request, including the wait for consensus.",
                 0.001,
                 14,
                 "type",

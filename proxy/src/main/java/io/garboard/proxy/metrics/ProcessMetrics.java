@@ -26,18 +26,18 @@ final class ProcessMetrics implements MeterBinder {
         long startMillis = ManagementFactory.getRuntimeMXBean().getStartTime();
         gauge(registry, "process_start_time_seconds", "Start time since the epoch.", p -> startMillis / 1e3);
         gauge(registry, "process_open_fds", "Open file descriptors.", p -> SYSTEM.getOpenFileDescriptorCount());
-        gauge(registry, "process_max_fds", "The most that may be open.", p -> SYSTEM.getMaxFileDescriptorCount());
+        gauge(registry, "process_max_fds", "The file descriptor limit.", p -> SYSTEM.getMaxFileDescriptorCount());
         gauge(registry, "os_fd_used", "Open file descriptors.", p -> SYSTEM.getOpenFileDescriptorCount());
-        gauge(registry, "os_fd_limit", "The most that may be open.", p -> SYSTEM.getMaxFileDescriptorCount());
+        gauge(registry, "os_fd_limit", "The file descriptor limit.", p -> SYSTEM.getMaxFileDescriptorCount());
         if (ProcFiles.available()) {
             bindProc(registry);
         }
     }
 
     private static void bindProc(MeterRegistry registry) {
-        gauge(registry, "process_resident_memory_bytes", "Memory in use.", ProcFiles::residentBytes);
+        gauge(registry, "process_resident_memory_bytes", "Resident memory.", ProcFiles::residentBytes);
         gauge(registry, "process_virtual_memory_bytes", "Address space in use.", ProcFiles::virtualBytes);
-        gauge(registry, "process_virtual_memory_max_bytes", "Address space at most.", ProcFiles::virtualMaxBytes);
+        gauge(registry, "process_virtual_memory_max_bytes", "Address space limit.", ProcFiles::virtualMaxBytes);
         counter(registry, "process_network_receive_bytes_total", "Received bytes.", ProcFiles::receivedBytes);
         counter(registry, "process_network_transmit_bytes_total", "Sent bytes.", ProcFiles::sentBytes);
     }

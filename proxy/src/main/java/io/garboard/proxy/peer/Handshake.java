@@ -27,7 +27,7 @@ final class Handshake {
     /** The reason for rejecting a member that has forgotten its votes and the entries that it acknowledged. */
     static final String LOST = "the member has run before, and its data is gone";
 
-    static final String OTHER_HISTORY = "origin mismatch: the two members come from different restores or foundings of"
+    static final String OTHER_HISTORY = "origin mismatch: the two members come from different restores or bootstraps of"
             + " this cluster. Run the same restore on every machine, or remove the stale member and add it again with an"
             + " empty data directory";
 

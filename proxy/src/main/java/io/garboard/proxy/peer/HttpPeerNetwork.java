@@ -89,7 +89,7 @@ public final class HttpPeerNetwork implements PeerNetwork {
     @Override
     public synchronized void start(PeerHandler handler) throws IOException {
         if (closed || running != null) {
-            throw new IllegalStateException("a network is started once");
+            throw new IllegalStateException("the peer network is already started or closed");
         }
         PeerContext context = new PeerContext(
                 config,

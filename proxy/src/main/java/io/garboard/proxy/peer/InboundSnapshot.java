@@ -133,7 +133,7 @@ final class InboundSnapshot implements Subscriber<HttpObject> {
     @Override
     public void onComplete() {
         if (receivedTo < sizeBytes) {
-            breakOff("it ended after " + receivedTo + " of " + sizeBytes + " bytes");
+            breakOff("the stream ended after " + receivedTo + " of " + sizeBytes + " bytes");
         } else if (storing) {
             // onComplete needs no demand, so it can arrive while the last chunk is still being written.
             isWhole = true;
@@ -166,7 +166,7 @@ final class InboundSnapshot implements Subscriber<HttpObject> {
         if (storing) {
             broken = reason;
         } else if (ended.compareAndSet(false, true)) {
-            LOG.warn("the snapshot from member {} broke off: {}", Long.toHexString(from), reason);
+            LOG.warn("failed to receive a snapshot from member {}: {}", Long.toHexString(from), reason);
             timer.ended(false);
             metrics.receiveFailed();
             blocking.execute(() -> receiver.broken(reason));

@@ -98,7 +98,7 @@ final class InboundStream implements Subscriber<HttpObject>, FrameReader.Sink {
         var check = loop.scheduleAtFixedRate(
                 Supervisor.supervised("peer-silence-check", () -> {
                     if (!heard) {
-                        end("nothing was heard for " + silenceMillis + " ms");
+                        end("no data received for " + silenceMillis + " ms");
                     }
                     heard = false;
                 }),
@@ -133,7 +133,7 @@ final class InboundStream implements Subscriber<HttpObject>, FrameReader.Sink {
             }
         } catch (MalformedMessageException e) {
             metrics.receiveFailed();
-            end("it is malformed: " + e.getMessage());
+            end("malformed message: " + e.getMessage());
         } catch (RuntimeException e) {
             LOG.error("cannot process a message from member {}", Long.toHexString(from), e);
             end("cannot process a message");

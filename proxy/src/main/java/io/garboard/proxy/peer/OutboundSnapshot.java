@@ -146,7 +146,7 @@ final class OutboundSnapshot implements Publisher<HttpObject>, Subscription, Sub
             ByteBuffer target = chunk.nioBuffer(0, length);
             while (target.hasRemaining()) {
                 if (file.read(from + target.position(), target) <= 0) {
-                    throw new IOException("the snapshot's file is shorter than it was");
+                    throw new IOException("the snapshot file is truncated");
                 }
             }
             chunk.writerIndex(length);

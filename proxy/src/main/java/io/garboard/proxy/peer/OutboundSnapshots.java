@@ -28,7 +28,7 @@ final class OutboundSnapshots {
         PeerLink link = links.find(memberId);
         PeerEndpoint peer = link == null ? null : link.connected();
         if (peer == null) {
-            callback.failed("member " + Long.toHexString(memberId) + " is not reached");
+            callback.failed("member " + Long.toHexString(memberId) + " is unreachable");
             return;
         }
         OutboundSnapshot send =
@@ -46,7 +46,7 @@ final class OutboundSnapshots {
         var watch = loop.scheduleAtFixedRate(
                 Supervisor.supervised("snapshot-stall-check", () -> {
                     if (!send.takeProgress()) {
-                        send.fail("nothing moved for " + stallMillis + " ms");
+                        send.fail("no progress for " + stallMillis + " ms");
                     }
                 }),
                 stallMillis,

@@ -71,7 +71,7 @@ final class PeerCalls {
         try {
             callback.answer(PeerResponse.parseFrom(response.content().array()));
         } catch (InvalidProtocolBufferException e) {
-            LOG.warn("a member's answer to a call is malformed: {}", e.getMessage());
+            LOG.warn("a member's response to a call is malformed: {}", e.getMessage());
             callback.fail(PeerFailure.CONNECTION_LOST);
         }
     }

@@ -84,7 +84,7 @@ final class PeerLink implements PeerStream.Owner {
             metrics.sendFailed();
             context.handler().notSent(message);
             if (offer == SendQueue.Offer.DROPPED_FIRST) {
-                LOG.warn("too much waits for member {}; messages are dropped", hex());
+                LOG.warn("the send queue for member {} is full; dropping messages", hex());
                 context.handler().unreachable(memberId);
             }
         }
@@ -204,7 +204,7 @@ final class PeerLink implements PeerStream.Owner {
             activeSinceNanos = now == 0 ? 1 : now;
             metrics.activated();
             lastFailure = "";
-            LOG.info("member {} is reached at {}", hex(), endpoint.url());
+            LOG.info("member {} is reachable at {}", hex(), endpoint.url());
         }
     }
 

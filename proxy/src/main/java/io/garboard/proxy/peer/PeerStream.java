@@ -145,7 +145,7 @@ final class PeerStream implements StreamRequest.Owner {
         // Allow the timeout once for connecting, and once for the handshake's response.
         long patienceMillis = 2 * config.timing().connectMillis();
         timer = loop.schedule(
-                () -> attempt.abort("no answer to the handshake within " + patienceMillis + " ms"),
+                () -> attempt.abort("no response to the handshake within " + patienceMillis + " ms"),
                 patienceMillis,
                 TimeUnit.MILLISECONDS);
         opened.execute(HttpRequest.of(headers(config, address.url()), attempt)).subscribe(attempt.response(), loop);
@@ -182,7 +182,7 @@ final class PeerStream implements StreamRequest.Owner {
     @Override
     public void accepted(StreamRequest accepted, ResponseHeaders headers) {
         if (accepted != request || closed) {
-            accepted.abort("not wanted any more");
+            accepted.abort("the stream was closed or replaced");
             return;
         }
         origin = Handshake.origin(headers);
@@ -222,7 +222,7 @@ final class PeerStream implements StreamRequest.Owner {
             probeSentNanos = System.nanoTime();
             pump();
         } else if (current != null && silentNanos > silenceNanos() && !hasReportedProgress()) {
-            String silence = "no answer for " + TimeUnit.NANOSECONDS.toMillis(silentNanos) + " ms";
+            String silence = "no response for " + TimeUnit.NANOSECONDS.toMillis(silentNanos) + " ms";
             current.abort(
                     kind == StreamKind.BULK
                             ? new LinkError(LinkError.Kind.ENTRIES_LOST, silence + " on the connection for entries")

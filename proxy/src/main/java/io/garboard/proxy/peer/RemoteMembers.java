@@ -51,7 +51,7 @@ public final class RemoteMembers implements PeerDirectory {
         }
         String reasons = String.join("; ", failures);
         // Over TLS, etcd's peer port closes an HTTP/2 connection without a response.
-        throw new IOException("no member answered (" + reasons + ")"
+        throw new IOException("no member responded (" + reasons + ")"
                 + (reasons.contains("connection was closed")
                         ? ". Check the peer certificates, and whether they run etcd: " + CANNOT_MIX
                         : ""));
@@ -97,7 +97,7 @@ public final class RemoteMembers implements PeerDirectory {
                     ClusterMemberJson.decodeList(response.content().array()),
                     ProgressHeader.read(response.headers()));
         } catch (NumberFormatException e) {
-            throw new IOException("the cluster's id is no number", e);
+            throw new IOException("the cluster ID is not a number", e);
         }
     }
 }

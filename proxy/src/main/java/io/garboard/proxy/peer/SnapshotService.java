@@ -33,7 +33,7 @@ final class SnapshotService implements HttpService {
         }
         SnapshotHeader header = header(http.headers());
         if (header == null) {
-            return HttpResponse.of(HttpStatus.BAD_REQUEST, MediaType.PLAIN_TEXT_UTF_8, "no snapshot is described");
+            return HttpResponse.of(HttpStatus.BAD_REQUEST, MediaType.PLAIN_TEXT_UTF_8, "invalid snapshot headers");
         }
         CompletableFuture<HttpResponse> response = new CompletableFuture<>();
         EventLoop loop = ctx.eventLoop().withoutContext();

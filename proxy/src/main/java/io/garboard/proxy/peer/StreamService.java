@@ -55,7 +55,7 @@ final class StreamService {
         });
         InboundStream before = open.put(key, stream);
         if (before != null) {
-            before.close("it has opened another one");
+            before.close("the member has opened a new stream");
         }
         return stream.serve(http, SILENCES * context.config().timing().silenceMillis());
     }

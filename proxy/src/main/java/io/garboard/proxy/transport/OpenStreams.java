@@ -91,7 +91,7 @@ final class OpenStreams extends Http2ConnectionAdapter {
                 return true;
             });
         } catch (Http2Exception e) {
-            throw new IllegalStateException("counting does not fail", e);
+            throw new IllegalStateException("cannot count the unread bytes", e);
         }
         return sum[0];
     }

@@ -29,7 +29,7 @@ final class Turns {
     /** Returns the event loop's instance. Call on that event loop. */
     static Turns of(EventLoop eventLoop) {
         if (!eventLoop.inEventLoop()) {
-            throw new IllegalStateException("asked by another thread: " + Thread.currentThread());
+            throw new IllegalStateException("called outside the event loop: " + Thread.currentThread());
         }
         Turns turns = OF_EVENT_LOOP.get();
         if (turns == null) {

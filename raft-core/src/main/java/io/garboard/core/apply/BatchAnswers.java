@@ -62,7 +62,7 @@ final class BatchAnswers {
         executed.forEach(PendingCommand::complete);
         executed.clear();
         if (dropped > 0 && nanoClock.getAsLong() - warnedNanos >= WARNING_NANOS) {
-            LOG.warn("dropped oversized Txn or DeleteRange responses; their writes were applied: answers={}", dropped);
+            LOG.warn("dropped oversized Txn or DeleteRange responses; their writes were applied: responses={}", dropped);
             warnedNanos = nanoClock.getAsLong();
             dropped = 0;
         }

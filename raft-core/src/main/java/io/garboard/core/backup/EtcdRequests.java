@@ -60,7 +60,7 @@ final class EtcdRequests {
         if (fields.isEmpty() || request.hasField(V2)) {
             return null;
         } else if (fields.size() > 1) {
-            throw new IOException("it has the fields " + fields);
+            throw new IOException("it has more than one request field: " + fields);
         }
         int field = fields.get(0);
         ByteString body = EtcdWal.bytes(request, field);

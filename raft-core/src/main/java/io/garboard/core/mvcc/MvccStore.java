@@ -99,7 +99,7 @@ public final class MvccStore {
         if (loaded.revision() < writer.revision() || loaded.compactedRevision() < compactedRevision) {
             throw new IllegalStateException("revision " + loaded.revision() + ", compacted at "
                     + loaded.compactedRevision() + ", cannot replace revision " + writer.revision()
-                    + ", compacted at " + compactedRevision + ": the histories differ");
+                    + ", compacted at " + compactedRevision + ": the two states have diverged");
         }
         writer.restart(loaded.revision());
         compactor.restart(loaded);

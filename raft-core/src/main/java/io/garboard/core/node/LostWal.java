@@ -45,7 +45,7 @@ record LostWal(
         } catch (IOException e) {
             throw new UnusableDataException(
                     "WAL is corrupt: " + finding + ". It is repaired at the first start at which all other members"
-                            + " answer; " + e.getMessage() + ". If that does not change, remove this member and add it"
+                            + " respond; " + e.getMessage() + ". If that does not change, remove this member and add it"
                             + " again with an empty data directory, or restore a backup. If the other members are lost, and the WAL is only older than the backend, start it once with --force-new-cluster and without --self-managed",
                     e);
         }

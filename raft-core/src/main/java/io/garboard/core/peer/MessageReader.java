@@ -122,7 +122,7 @@ public final class MessageReader {
         private void need(int sizeBytes) throws MalformedMessageException {
             if (sizeBytes < 0 || source.remaining() < sizeBytes) {
                 throw new MalformedMessageException(
-                        "a message ends " + source.remaining() + " bytes on (expected: " + sizeBytes + ")");
+                        "a truncated message has " + source.remaining() + " bytes left (expected: " + sizeBytes + ")");
             }
         }
 

@@ -207,7 +207,7 @@ public final class MessageWriter {
 
         @Override
         public void on(SnapshotReady message) {
-            throw new IllegalArgumentException("a member says to itself only that a snapshot is ready");
+            throw new IllegalArgumentException("SnapshotReady is a local message, and cannot be sent to a peer");
         }
     }
 }

@@ -130,7 +130,7 @@ final class RaftLog {
     /** Raises the commit index; never lowers it. */
     void commitTo(long index) {
         if (index > commitIndex) {
-            check(index <= lastIndex(), "committed entry {} is not here", index);
+            check(index <= lastIndex(), "committed entry {} is not in the log", index);
             commitIndex = index;
         }
     }

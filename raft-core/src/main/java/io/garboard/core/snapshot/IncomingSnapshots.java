@@ -172,7 +172,7 @@ public final class IncomingSnapshots {
         try {
             worker.execute(task);
         } catch (RejectedExecutionException e) {
-            LOG.debug("stopped while a snapshot was being taken");
+            LOG.debug("stopped while a snapshot was being received");
         }
     }
 
@@ -220,7 +220,7 @@ public final class IncomingSnapshots {
             // During the pause the leader is told that this member is busy, which prevents a tight retry loop.
             worker.executeAfter(FAILURE_PAUSE_NANOS, () -> enter(Stage.IDLE));
         } catch (RejectedExecutionException e) {
-            LOG.debug("stopped while a snapshot was being taken");
+            LOG.debug("stopped while a snapshot was being received");
         }
     }
 

@@ -161,7 +161,7 @@ final class EngineLock {
         boolean warned = false;
         while (isInUse()) {
             if (!mayWait) {
-                throw new IllegalStateException("a reader is open, and nobody will close it");
+                throw new IllegalStateException("a reader is open, and there is no other thread to close it");
             }
             LockSupport.parkNanos(this, CHECK_NANOS);
             if (!warned && System.nanoTime() - startNanos > WARN_NANOS) {

@@ -88,7 +88,7 @@ final class WatchRequestHandler {
             refuse(stream, DUPLICATE_ID);
         } else if (!hasRoom.getAsBoolean()) {
             LOG.warn(
-                    "refused a watcher: watchers take their limit of {} bytes of heap. Find the leaking client, or raise the memory limit",
+                    "refused a watcher: the memory for watchers is exhausted, with {} bytes of heap in use. Find the leaking client, or raise the memory limit",
                     watchers.heapBytes());
             refuse(stream, EtcdError.TOO_MANY_REQUESTS.text());
         } else {

@@ -133,7 +133,7 @@ public final class KubernetesNamespace implements SecretStore {
         }
         if (response.statusCode() / 100 != 2 && response.statusCode() != expectedError) {
             // The response body is omitted, because an admission webhook's message could quote the Secret.
-            throw new IOException("the API server answered " + response.statusCode() + " for " + name
+            throw new IOException("the API server responded with " + response.statusCode() + " for " + name
                     + ": check the hook's Role, and the namespace's quota and admission policies");
         }
         return response;

@@ -152,7 +152,7 @@ final class BackupCommand {
 
         RestoreTarget target(Output output) {
             if (revision < 0 || (revision > 0 && time != null)) {
-                throw output.misuse("give either --to or --to-revision, which is above 0");
+                throw output.misuse("give either --to or --to-revision, which must be positive");
             } else if (time != null) {
                 return new RestoreTarget.AtTime(instant(time, output));
             }

@@ -67,13 +67,13 @@ final class ExportCommand implements Callable<Integer> {
     @Option(
             names = "--wal-dir",
             paramLabel = "DIR",
-            description = "Of a data directory, as the member was started with.")
+            description = "If SOURCE is a data directory: the value that its member was started with.")
     private @Nullable Path walDir;
 
     @Option(
             names = "--backend-option",
             paramLabel = "KEY=VALUE",
-            description = "Of a data directory, as the member was started with.")
+            description = "If SOURCE is a data directory: the value that its member was started with.")
     private List<String> backendOptions = new ArrayList<>();
 
     @Mixin

@@ -52,16 +52,16 @@ final class InspectCommand implements Callable<Integer> {
     @Parameters(paramLabel = "DATA-DIR", description = "The member's --data-dir. The member may be running.")
     private Path root = Path.of("");
 
-    @Option(names = "--wal-dir", paramLabel = "DIR", description = "As the member is started with.")
+    @Option(names = "--wal-dir", paramLabel = "DIR", description = "The value that the member is started with.")
     private @Nullable Path walDir;
 
-    @Option(names = "--plugin-dir", paramLabel = "DIR", description = "As the member is started with.")
+    @Option(names = "--plugin-dir", paramLabel = "DIR", description = "The value that the member is started with.")
     private @Nullable Path pluginDir;
 
-    @Option(names = "--backend", paramLabel = "NAME", description = "As the member is started with.")
+    @Option(names = "--backend", paramLabel = "NAME", description = "The value that the member is started with.")
     private @Nullable String backend;
 
-    @Option(names = "--backend-option", paramLabel = "KEY=VALUE", description = "As the member is started with.")
+    @Option(names = "--backend-option", paramLabel = "KEY=VALUE", description = "The value that the member is started with.")
     private List<String> backendOptions = new ArrayList<>();
 
     @Option(names = "--self-managed", description = "Show what a start with this flag would do.")

@@ -170,7 +170,7 @@ final class PreflightCommand implements Callable<Integer> {
             own = status(client);
         } catch (IOException e) {
             throw new IOException(
-                    "etcd does not answer, so disk space, quota and memory are not checked. Give --endpoints and the client certificate: "
+                    "etcd does not respond, so disk space, quota and memory are not checked. Give --endpoints and the client certificate: "
                             + ErrorText.of(e),
                     e);
         }
@@ -190,7 +190,7 @@ final class PreflightCommand implements Callable<Integer> {
         if (!faults.isEmpty()) {
             throw new IOException(String.join("; ", faults));
         }
-        return "every voter answers";
+        return "every voter responds";
     }
 
     /** Returns why the member would block the import, such as an alarm or no response, or else an empty string. */
@@ -218,12 +218,12 @@ final class PreflightCommand implements Callable<Integer> {
             }
             // A firewall often lets only the peer port through.
             if (member.getPeerURLsList().stream().anyMatch(PreflightCommand::isListening)) {
-                output.warn(name + " listens on its peer port, but its client port does not answer from here (" + error
+                output.warn(name + " listens on its peer port, but its client port does not respond from here (" + error
                         + "): run this on its node too");
                 return "";
             }
         }
-        return name + " does not answer on its client or peer port (" + error
+        return name + " does not respond on its client or peer port (" + error
                 + "), and the import would wait for it: start it. Only if it is gone for good, run etcdctl member remove "
                 + id;
     }

@@ -29,7 +29,7 @@ import picocli.CommandLine.Mixin;
         name = "status",
         description = {
             "Show the members, backups, encryption, space and problems.",
-            "It asks all endpoints, for 10s by default. The exit code is 0 without problems, 3 with warnings, 4 with urgent problems, and 1 if no member answers."
+            "It asks all endpoints, for 10s by default. The exit code is 0 without problems, 3 with warnings, 4 with urgent problems, and 1 if no member responds."
         })
 final class StatusCommand implements Callable<Integer> {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);

@@ -65,11 +65,11 @@ public record StatusReport(OverviewResponse overview, Map<String, String> failur
         output.out().println(members);
         TextTable facts = new TextTable();
         overview.getFactsList().forEach(fact -> facts.add(fact.getName(), fact.getText()));
-        failures.forEach((url, error) -> facts.add("no answer", error.contains(url) ? error : url + ": " + error));
+        failures.forEach((url, error) -> facts.add("no response", error.contains(url) ? error : url + ": " + error));
         output.out().print(facts);
         whereToLook(failures).ifPresent(output::line);
         if (overview.getPartial()) {
-            output.line("Only a member that serves can tell the rest. garboard backup list shows the backups.");
+            output.line("The full status needs a member that is serving. garboard backup list shows the backups.");
         }
         overview.getFindingsList().forEach(problem -> print(problem, output));
         if (overview.getFindingsCount() == 0) {
@@ -78,7 +78,7 @@ public record StatusReport(OverviewResponse overview, Map<String, String> failur
                     exitCode() == URGENT
                             ? "A member or the leader is missing. Ask again in a few seconds for the details."
                             : exitCode() == WARNING
-                                    ? "No problems, but not every member or endpoint has answered."
+                                    ? "No problems, but not every member or endpoint has responded."
                                     : "No problems.");
         }
     }

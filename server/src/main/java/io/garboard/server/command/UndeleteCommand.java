@@ -87,7 +87,7 @@ final class UndeleteCommand implements Callable<Integer> {
         sources.check(output);
         Point point = point();
         if (output.isJson() && !yes && !dryRun) {
-            throw output.misuse("-w json cannot ask: give --yes or --dry-run");
+            throw output.misuse("-w json cannot prompt for confirmation: give --yes or --dry-run");
         }
         try (MemberClient client = member.open();
                 SourceFlags opened = sources;
@@ -144,7 +144,7 @@ final class UndeleteCommand implements Callable<Integer> {
 
     private Point point() {
         if (revision != null && (revision <= 0 || time != null)) {
-            throw output.misuse("give either --to or --to-revision, which is above 0");
+            throw output.misuse("give either --to or --to-revision, which must be positive");
         }
         if (revision != null) {
             return new Point.AtRevision(revision);

@@ -131,19 +131,19 @@ final class BackupWiring implements AutoCloseable {
                 task,
                 "garboard_backup_saved_revision",
                 BackupTask::savedRevision,
-                "Up to which revision this member has saved everything; 0 if another one does.");
+                "The revision up to which this member has saved backups; 0 if another member saves them.");
         gauge(
                 metrics,
                 task,
                 "garboard_backup_saved_timestamp_seconds",
                 saved -> saved.savedMillis() / 1e3,
-                "Up to when everything can be restored, as far as this member knows; 0 if another one saves.");
+                "The latest time that the backups can restore; 0 if another member saves them.");
         gauge(
                 metrics,
                 task,
                 "garboard_backup_waiting_bytes",
                 BackupTask::waitingBytes,
-                "Changes on this member's disk that the store has not taken yet.");
+                "Size of the changes on this member's disk that are not in the backup store yet.");
         gauge(
                 metrics,
                 task,
@@ -161,13 +161,13 @@ final class BackupWiring implements AutoCloseable {
                 task,
                 "garboard_backup_failures_total",
                 BackupTask::failures,
-                "Backups that failed, and were tried again.");
+                "Backup operations that failed and were retried.");
         counter(
                 metrics,
                 task,
                 "garboard_backup_failed_tests_total",
                 BackupTask::failedTests,
-                "Backups that could not be restored as a test, or were not what the member had.");
+                "Restore tests that failed, or whose result differed from the member's data.");
         counter(
                 metrics,
                 task,
@@ -186,7 +186,7 @@ final class BackupWiring implements AutoCloseable {
                 task,
                 "garboard_backup_proven_timestamp_seconds",
                 saved -> saved.provenMillis() / 1e3,
-                "When a backup was last restored as a test and found equal; 0 if another member saves.");
+                "The time of the last successful restore test; 0 if another member saves the backups.");
     }
 
     private static void gauge(

@@ -102,7 +102,7 @@ public record ImportChecks(ServerConfig config) {
         if (DirState.inspect(dir()).content() != DirState.Content.ETCD) {
             throw new IOException(
                     config.dataDir()
-                            + " does not hold an etcd member's data alone: run this on etcd's node, as a user who can read that directory");
+                            + " is not the data directory of an etcd member, or also holds Garboard's data: run this on etcd's node, as a user who can read that directory");
         }
         EtcdImport.checkLayout(dir());
         var unused = StoppedEtcd.identity(config.dataDir());

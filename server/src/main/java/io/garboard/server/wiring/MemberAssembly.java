@@ -289,7 +289,7 @@ public final class MemberAssembly implements ServerAssembly {
             try {
                 handOver();
                 if (!proxy.shutDown(DRAIN_MILLIS)) {
-                    LOG.warn("some requests were not answered within {} ms", DRAIN_MILLIS);
+                    LOG.warn("some requests did not complete within {} ms", DRAIN_MILLIS);
                 }
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();

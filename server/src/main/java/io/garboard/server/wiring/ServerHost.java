@@ -85,7 +85,7 @@ final class ServerHost implements Startup.Host, StoreBackups.Host {
             String backend = startup.prepare();
             backends.ignoredBy(backend)
                     .forEach(key -> LOG.warn(
-                            "--backend-option {} has no effect on backend {}: it is an option of another",
+                            "--backend-option {} has no effect on backend {}: it belongs to another backend",
                             key,
                             backend));
             return new ServerAssembly.Prepared(Objects.requireNonNull(data), backend(backend));

@@ -74,7 +74,7 @@ class EncryptionControllerTest {
         gone.down = true;
         leader.forgottenIndex = 1_000;
         cluster.members.get(1).forgottenIndex = 1_000;
-        awaitStatus(leader, "epoch 1 is kept: m3 does not answer\n");
+        awaitStatus(leader, "epoch 1 is kept: m3 does not respond\n");
 
         // The other way round, there would be a moment in which nobody is in the way.
         FakeMember replacement = cluster.join("m4", "s");
@@ -98,7 +98,7 @@ class EncryptionControllerTest {
         long version = cluster.state().getVersion();
 
         cluster.leader = other;
-        awaitStatus(other, "configured otherwise than this member: m1\n");
+        awaitStatus(other, "configured differently than this member: m1\n");
         int seen = other.polls.get();
         await("the other leader has thought it over", () -> other.polls.get() > seen + 3);
         cluster.leader = first;
@@ -110,6 +110,6 @@ class EncryptionControllerTest {
         cluster.leader = other;
         await("all agree", () -> cluster.state().getSecretPrefixesList().contains(ByteString.copyFromUtf8("t")));
         awaitStatus(other, "all as they should be");
-        assertThat(other.status()).doesNotContain("configured otherwise");
+        assertThat(other.status()).doesNotContain("configured differently");
     }
 }

@@ -115,7 +115,7 @@ class KeyServiceOutageTest {
             passUntil("keys are wiped", () -> member.trouble().contains("keys were wiped"));
             assertThat(Requests.get(member.member, "s"))
                     .startsWith("KEYS_UNAVAILABLE")
-                    .contains("keys were wiped from memory 600 s after the key service last answered");
+                    .contains("keys were wiped from memory 600 s after the key service last responded");
             assertThat(Requests.put(member.member, "s", "newest")).startsWith("KEYS_UNAVAILABLE");
 
             service.comeBack();

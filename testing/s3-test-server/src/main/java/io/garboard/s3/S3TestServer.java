@@ -74,7 +74,7 @@ public final class S3TestServer implements AutoCloseable {
         try {
             started.start();
         } catch (Exception e) {
-            throw new IOException("no S3 server: " + e, e);
+            throw new IOException("cannot start the S3 server: " + e, e);
         }
         port = keyStore == null ? started.getPort() : started.getSecurePort();
         proxy = started;

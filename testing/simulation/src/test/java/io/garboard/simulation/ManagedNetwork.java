@@ -116,7 +116,7 @@ final class ManagedNetwork implements PeerNetwork {
                             other.member.header().getClusterId(), asked.clusterMembers(), asked.progress());
                 }
             }
-            throw new IOException("no member answered"
+            throw new IOException("no member responded"
                     + (peerUrls.stream().anyMatch(url -> failsTls(List.of(url)))
                             ? " (the certificate is not trusted)"
                             : ""));

@@ -20,17 +20,17 @@ public enum MemberMetric {
             Type.GAUGE, "etcd_server_learner_promote_successes", "Learners promoted while this member leads."),
     /** Whether a snapshot from the leader is being received, built or installed. */
     TAKES_SNAPSHOT(
-            Type.GAUGE, "etcd_server_snapshot_apply_in_progress_total", "1 while the leader's snapshot is taken over."),
+            Type.GAUGE, "etcd_server_snapshot_apply_in_progress_total", "1 while the leader's snapshot is being received or installed."),
     SLOW_APPLIES(Type.COUNTER, "etcd_server_slow_apply_total", "Slow apply requests."),
     SLOW_READ_INDEXES(Type.COUNTER, "etcd_server_slow_read_indexes_total", "Slow pending read indexes."),
     READ_INDEXES_FAILED(Type.COUNTER, "etcd_server_read_indexes_failed_total", "Failed read indexes seen."),
-    QUOTA_BYTES(Type.GAUGE, "etcd_server_quota_backend_bytes", "The storage quota in force."),
+    QUOTA_BYTES(Type.GAUGE, "etcd_server_quota_backend_bytes", "The current storage quota."),
     CURRENT_REVISION(Type.GAUGE, "etcd_debugging_mvcc_current_revision", "The current revision."),
     /** The value is -1 before the first compaction, as in etcd. */
     COMPACT_REVISION(Type.GAUGE, "etcd_debugging_mvcc_compact_revision", "The last compaction's revision."),
     COMPACT_KEYS(Type.COUNTER, "etcd_debugging_mvcc_db_compaction_keys_total", "Rows compacted."),
     TOTAL_PUT_SIZE_BYTES(Type.GAUGE, "etcd_debugging_mvcc_total_put_size_in_bytes", "Bytes put."),
-    KEYS(Type.GAUGE, "etcd_debugging_mvcc_keys_total", "Keys alive."),
+    KEYS(Type.GAUGE, "etcd_debugging_mvcc_keys_total", "Keys that currently exist."),
     PUTS(Type.COUNTER, "etcd_mvcc_put_total", "Puts seen by this member."),
     DELETES(Type.COUNTER, "etcd_mvcc_delete_total", "Deletes seen by this member."),
     TXNS(Type.COUNTER, "etcd_mvcc_txn_total", "Transactions seen by this member."),
@@ -44,8 +44,8 @@ public enum MemberMetric {
     PENDING_EVENTS(Type.GAUGE, "etcd_debugging_mvcc_pending_events_total", "Events waiting to be sent."),
     DB_TOTAL_SIZE_BYTES(Type.GAUGE, "etcd_mvcc_db_total_size_in_bytes", "Space allocated on disk."),
     DB_IN_USE_BYTES(Type.GAUGE, "etcd_mvcc_db_total_size_in_use_in_bytes", "Space in use on disk."),
-    OPEN_READERS(Type.GAUGE, "etcd_mvcc_db_open_read_transactions", "Readers that use the backend now."),
-    WAL_WRITTEN_BYTES(Type.GAUGE, "etcd_disk_wal_write_bytes_total", "Bytes written to the log."),
+    OPEN_READERS(Type.GAUGE, "etcd_mvcc_db_open_read_transactions", "Open read transactions of the backend."),
+    WAL_WRITTEN_BYTES(Type.GAUGE, "etcd_disk_wal_write_bytes_total", "Bytes written to the WAL."),
     LEASES_GRANTED(Type.COUNTER, "etcd_debugging_lease_granted_total", "Leases granted."),
     LEASES_REVOKED(Type.COUNTER, "etcd_debugging_lease_revoked_total", "Leases revoked."),
     LEASES_RENEWED(Type.COUNTER, "etcd_debugging_lease_renewed_total", "Leases renewed."),
@@ -55,15 +55,15 @@ public enum MemberMetric {
     QUOTA_USED_BYTES(Type.GAUGE, "garboard_quota_used_bytes", "Bytes of rows that count against the quota."),
     INDEX_HEAP_BYTES(Type.GAUGE, "garboard_index_heap_bytes", "Estimated heap taken by the key index and the leases."),
     INDEX_HEAP_LIMIT_BYTES(
-            Type.GAUGE, "garboard_index_heap_limit_bytes", "Index heap from which on writes are refused."),
+            Type.GAUGE, "garboard_index_heap_limit_bytes", "Heap use of the key index at which writes are refused."),
     SUGGESTED_MEMORY_BYTES(
             Type.GAUGE,
             "garboard_suggested_memory_limit_bytes",
-            "A container memory limit for twice the present keys."),
+            "Suggested container memory limit, with room for twice the current keys."),
     WAL_STALLED(Type.GAUGE, "garboard_wal_stalled", "1 while a WAL fsync takes longer than an election timeout."),
     APPLY_STALLED(Type.GAUGE, "garboard_apply_stalled", "1 while the backend accepts no writes."),
     ENGINE_REBUILDING(
-            Type.GAUGE, "garboard_engine_rebuilding", "1 while the state takes the place of a damaged backend."),
+            Type.GAUGE, "garboard_engine_rebuilding", "1 while a corrupt backend is being rebuilt."),
     ENGINE_REPLACED(
             Type.GAUGE,
             "garboard_engine_replaced",
@@ -71,10 +71,10 @@ public enum MemberMetric {
     ENGINE_DAMAGED_ROWS(
             Type.GAUGE,
             "garboard_engine_damaged_rows",
-            "Rows that had changed on disk when all were read last, in a cluster of one."),
-    LOG_REPAIRED(Type.GAUGE, "garboard_log_repaired", "1 if the log was damaged when this process started."),
+            "Corrupt rows found by the last full scan of the backend, in a single-member cluster."),
+    LOG_REPAIRED(Type.GAUGE, "garboard_log_repaired", "1 if the WAL was corrupt when this process started."),
     LOG_LACKS_ENTRIES(
-            Type.GAUGE, "garboard_log_lacks_entries", "1 while entries that the disk has lost are not here again.");
+            Type.GAUGE, "garboard_log_lacks_entries", "1 while WAL entries that the disk lost have yet to be recovered from peers.");
 
     public enum Type {
         GAUGE,

@@ -32,7 +32,7 @@ final class JournalReader {
             while (readRecord(in)) {}
         }
         if (wholeLength < knownLength) {
-            throw damaged("the record at byte " + wholeLength + " is not whole");
+            throw damaged("the record at byte " + wholeLength + " is incomplete or fails its checksum");
         }
         return draft.done();
     }
@@ -49,7 +49,7 @@ final class JournalReader {
         ByteBuffer header = ByteBuffer.wrap(in.readNBytes(Journal.HEADER_BYTES));
         int checksum = Journal.checksum(header.array(), 0, 2 * Long.BYTES);
         if (header.getLong() != Journal.MAGIC) {
-            throw damaged("it does not start as a journal does");
+            throw damaged("its magic number is wrong");
         }
         knownLength = header.getLong();
         if (header.getInt() != checksum) {
@@ -81,8 +81,8 @@ final class JournalReader {
     }
 
     private StorageException damaged(String how) {
-        return StorageException.damage(path + " is damaged: " + how
+        return StorageException.damage(path + " is corrupt: " + how
                         + "; restore it from a backup, or empty the member's data directory and let"
-                        + " it take the state over from another member");
+                        + " it fetch the state from another member");
     }
 }

@@ -95,7 +95,7 @@ final class MemoryStorage implements StateMachineStorage {
         if (next.liveBytes() > liveBytesMax && next.liveBytes() > state.liveBytes()) {
             throw new StorageException(
                     Kind.FULL,
-                    directory + " is full: it takes " + liveBytesMax
+                    directory + " is full: its limit is " + liveBytesMax
                             + " bytes; delete and compact, or raise live-bytes-max");
         }
         return next;

@@ -18,7 +18,7 @@ public final class MemoryStorageProvider implements StateMachineStorageProvider 
     private static final StorageOption LIVE_BYTES_MAX = new StorageOption(
             "live-bytes-max",
             "0",
-            "Keys and values it takes before it is full, in bytes; 0: as many as the heap holds.");
+            "Maximum total size of keys and values, in bytes; 0: limited only by the heap.");
 
     @Override
     public String name() {

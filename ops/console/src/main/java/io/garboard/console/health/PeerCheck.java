@@ -24,7 +24,7 @@ public final class PeerCheck implements Check {
     private static final long POLL_NANOS = TimeUnit.SECONDS.toNanos(2);
     private static final int ENTRIES_BEHIND_MAX = 10_000;
 
-    private static final LinkError NO_ANSWER = new LinkError(LinkError.Kind.OTHER, "no answer");
+    private static final LinkError NO_ANSWER = new LinkError(LinkError.Kind.OTHER, "no response");
 
     private record Poll(MemberListResponse list, Map<Long, MemberReport> reports) {}
 

@@ -64,7 +64,7 @@ final class Causes {
         }
         findings.replaceAll(finding -> isDown(finding, answering)
                 ? finding.toBuilder()
-                        .setAdvice("It answers clients. " + LinkAdvice.forRunningMember(kind(finding)))
+                        .setAdvice("It responds to clients. " + LinkAdvice.forRunningMember(kind(finding)))
                         .build()
                 : finding);
     }

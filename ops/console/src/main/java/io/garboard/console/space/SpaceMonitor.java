@@ -139,7 +139,7 @@ public final class SpaceMonitor {
             throw new UncheckedIOException(e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new CancellationException("the member stops");
+            throw new CancellationException("the member is shutting down");
         }
     }
 

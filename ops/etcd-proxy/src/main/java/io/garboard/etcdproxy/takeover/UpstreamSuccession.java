@@ -281,7 +281,7 @@ public final class UpstreamSuccession implements ClusterRoute {
                 error = cluster + ": "
                         + (e.getCause() == null ? e : e.getCause().getMessage());
             } catch (TimeoutException e) {
-                error = cluster + " has not answered for " + TIMEOUT_MILLIS + " ms";
+                error = cluster + " has not responded for " + TIMEOUT_MILLIS + " ms";
             }
             if (!error.equals(lastError)) {
                 LOG.warn("failed to check for a takeover: {}", error);

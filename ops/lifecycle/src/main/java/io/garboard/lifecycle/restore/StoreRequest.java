@@ -39,7 +39,7 @@ final class StoreRequest<T> {
             throw new IOException(ErrorText.of(Objects.requireNonNullElse(e.getCause(), e)), e);
         } catch (TimeoutException e) {
             request = pending;
-            throw new IOException("the backup store has not answered", e);
+            throw new IOException("the backup store has not responded", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new InterruptedIOException();

@@ -11,7 +11,7 @@ public enum Action {
     ASK_OTHERS(
             "This member does not know whether the others are down, or only cut off from it: run garboard status on them first"),
     FIX_PEER_TLS(
-            "The TLS handshake fails, so a process runs there: correct the peer CA and certificates, or stop that process if it is no member"),
+            "The TLS handshake fails, so a process runs there: correct the peer CA and certificates, or stop that process if it is not a member"),
     REACH_OTHERS("If they have a leader, repair this member's connection to them. If they are down, start them"),
     BRING_BACK("Bring back the missing members with their disks"),
     DECIDE(
@@ -58,7 +58,7 @@ public enum Action {
     REJOIN_BY_SETTING(
             "To rejoin that cluster instead, set continue-from: {id: NEW-ID, member: %s} here, which keeps this member's data as a copy"),
     REJOIN_EMPTY("To rejoin that cluster instead, move this member's data and WAL directories aside"),
-    START_OTHER("To rejoin that cluster instead, start it, since no leader of it answers now"),
+    START_OTHER("To rejoin that cluster instead, start it, since it has no reachable leader now"),
 
     // Advice about the backup store.
     FIX_STORE("Fix the store, or fix --backup-config and restart"),

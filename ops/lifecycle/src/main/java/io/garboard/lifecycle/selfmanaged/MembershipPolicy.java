@@ -133,7 +133,7 @@ record MembershipPolicy(
             if (emptied != null) {
                 return remove(learner, "the learner has started over");
             } else if (gone.contains(learner.id()) && !candidates().isEmpty()) {
-                return remove(learner, "the learner does not answer, and another member is waiting");
+                return remove(learner, "the learner does not respond, and another member is waiting");
             } else if (status != null && isWorking(learner) && status.getAppliedIndex() >= caughtUpIndex) {
                 return change(Kind.PROMOTE, learner.id(), List.of(), "the learner has caught up");
             }

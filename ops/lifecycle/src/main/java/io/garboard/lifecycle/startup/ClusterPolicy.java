@@ -109,7 +109,7 @@ record ClusterPolicy(
         List<ManagedStatus> survivors = peers().where(Survey::hasUsableData);
         if (!survivors.isEmpty()) {
             return Waiting.noQuorum(
-                    "of the members that answer, " + names(survivors) + " have data, and none is a self-managed leader",
+                    "of the members that respond, " + names(survivors) + " have data, and none is a self-managed leader",
                     own,
                     goal,
                     peers());
@@ -281,7 +281,7 @@ record ClusterPolicy(
                                 Reason.RESTORE,
                                 "restore " + setting.id()
                                         + " was carried out, but not on this member's data, and the restored"
-                                        + " cluster does not answer")
+                                        + " cluster does not respond")
                         .then(Action.START_RESTORED));
     }
 

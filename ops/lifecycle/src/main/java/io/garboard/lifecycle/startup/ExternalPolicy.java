@@ -75,7 +75,7 @@ record ExternalPolicy(ManagedStatus own, String finding, ClusterGoal goal, Peers
                 || !Objects.requireNonNull(goal.external()).peers().isEmpty()) {
             return Step.Wait.hold(new Waiting(
                             Reason.NO_ANSWER,
-                            "this member belongs to a cluster, and no member with data answers " + peers.errors())
+                            "this member belongs to a cluster, and no member with data responds " + peers.errors())
                     .unseen(peers, Action.LIST_ALL, Action.listOf(List.of(own))));
         } else if (!outside.quiet()) {
             return Step.Wait.hold(new Waiting(Reason.FORMING, "listening for running members"));
@@ -86,7 +86,7 @@ record ExternalPolicy(ManagedStatus own, String finding, ClusterGoal goal, Peers
             case UNKNOWN -> Step.Wait.hold(ClusterPolicy.unreadable(backups));
             case ONE, SEVERAL, IN_USE ->
                 Step.Wait.hold(
-                        new Waiting(Reason.NO_ANSWER, "the backup store has a cluster's files, and no member calls")
+                        new Waiting(Reason.NO_ANSWER, "the backup store has a cluster's files, and no member has contacted this one")
                                 .unseen(peers, Action.LIST_ALL, Action.listOf(List.of(own))));
         };
     }

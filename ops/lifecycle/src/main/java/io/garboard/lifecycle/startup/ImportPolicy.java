@@ -79,7 +79,7 @@ public record ImportPolicy(ManagedStatus own, Survey peers) {
         if (PROGRESS.compare(own, inviter) > 0) {
             return Step.Wait.hold(new Waiting(
                             Reason.SEVERAL_CLUSTERS,
-                            "etcd went on here after " + name(member)
+                            "etcd kept running here after " + name(member)
                                     + " had imported it, so that import may lack writes")
                     .then(Action.UNDO_IMPORT, name(member))
                     .then(Action.REPLACE_MEMBER, id));

@@ -354,7 +354,7 @@ public final class ManagedStartup implements Waiter<Startup.Plan> {
             try {
                 backups.restore(setting, policy.backend(true), founding(), founder(own), () -> {
                     if (!isQuiet()) {
-                        throw new IOException("a running member called meanwhile");
+                        throw new IOException("a running member contacted this one during the restore");
                     }
                     setAside(policy);
                 });

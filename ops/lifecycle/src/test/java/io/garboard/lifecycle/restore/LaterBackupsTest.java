@@ -30,7 +30,7 @@ class LaterBackupsTest {
     @Test
     void aSlowStoreDelaysTheAdviceForAWhileAndThenDoesNotChangeIt() {
         assertThat(after(0)).isEqualTo(StoredBackups.getDefaultInstance());
-        assertThat(after(30).getError()).contains("has not answered");
+        assertThat(after(30).getError()).contains("has not responded");
         requests.remove().run();
         for (int i = 0; i < 20; i++) {
             assertThat(after(10).getListed()).isTrue();

@@ -135,7 +135,7 @@ public final class CorruptionMonitor {
                 && now.compactRevision() == before.compactRevision()
                 && now.hash() != before.hash();
         if (ownChanged) {
-            raise(memberId, "its hash of one revision changed");
+            raise(memberId, "its hash changed between two reads of the same revision");
             return;
         }
         for (Map.Entry<Long, PeerResponse> response : responses.entrySet()) {

@@ -75,7 +75,7 @@ public record PeerPositionPoll(
         if (response.clusterId() != self.clusterId()
                 || progress.memberId() != member.id()
                 || progress.origin().conflictsWith(origin)) {
-            throw new IOException("another member or cluster answers at " + member.peerUrls());
+            throw new IOException("another member or cluster responds at " + member.peerUrls());
         }
         return progress;
     }

@@ -59,7 +59,7 @@ abstract class CrashRules extends Rules {
             for (int i = 0; i < commits; i++) {
                 String line = child.nextLine();
                 if (line == null) {
-                    throw child.failure("it ended by itself");
+                    throw child.failure("it exited before it was killed");
                 }
                 synced = Math.max(synced, syncedNumber(child, line));
             }
@@ -90,7 +90,7 @@ abstract class CrashRules extends Rules {
         try (ReadView view = storage.openReadView()) {
             long last = batches.assertWholePrefix(view);
             assertThat(last)
-                    .as("%s: batches there, of which %s had been synced", round, floor)
+                    .as("%s: batches recovered, after %s had been synced", round, floor)
                     .isGreaterThanOrEqualTo(floor);
             return last;
         } finally {

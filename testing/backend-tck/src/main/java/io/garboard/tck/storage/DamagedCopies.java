@@ -48,7 +48,7 @@ final class DamagedCopies {
             for (String name : names) {
                 String line = child.nextLine();
                 if (line == null) {
-                    throw child.failure("it died of '" + name + "' with exit value " + child.awaitExit());
+                    throw child.failure("it crashed while reading '" + name + "' with exit value " + child.awaitExit());
                 }
                 Assertions.assertThat(line).matches(name + " (" + pattern + ")");
             }

@@ -120,7 +120,7 @@ abstract class DiskFullRules extends Rules {
             storage.sync();
             model.apply(batch);
         }
-        throw new AssertionError("a disk of 48 MiB took 500 MB");
+        throw new AssertionError("a disk of 48 MiB accepted 500 MB");
     }
 
     private static WriteBatch batch(int number) {

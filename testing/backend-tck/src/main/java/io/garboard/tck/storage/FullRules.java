@@ -149,7 +149,7 @@ abstract class FullRules extends Rules {
             }
             model.apply(batch);
         }
-        throw new AssertionError("10,000 rows of " + valueBytes + " bytes were taken after it had been full");
+        throw new AssertionError("10,000 rows of " + valueBytes + " bytes were accepted after the backend had reported FULL");
     }
 
     private static int fillWithBatches(StateMachineStorage storage, Model model) throws StorageException {
@@ -157,7 +157,7 @@ abstract class FullRules extends Rules {
         for (int i = 0; bytes < Fullness.WITHIN_BYTES; i++) {
             WriteBatch batch = batch(i);
             if (failure(storage, batch) != null) {
-                assertThat(i).as("batches of 384 KB taken before it was full").isGreaterThan(4);
+                assertThat(i).as("batches of 384 KB accepted before the backend reported FULL").isGreaterThan(4);
                 return i;
             }
             model.apply(batch);

@@ -43,7 +43,7 @@ abstract class SpaceRules extends Rules {
         assertThat(full.inUseBytes() - empty.inUseBytes()).isGreaterThan(DATA_BYTES * 8 / 10);
         assertThat(full.inUseBytes()).isLessThanOrEqualTo(full.allocatedBytes());
         assertThat(full.allocatedBytes())
-                .as("no room is counted that is only reserved")
+                .as("allocatedBytes excludes space that is only reserved")
                 .isLessThan(DATA_BYTES * 4);
     }
 
@@ -84,7 +84,7 @@ abstract class SpaceRules extends Rules {
         long given = reclaimAll(storage);
         model.assertHeldBy(storage, TABLES);
         assertThat(storage.size().allocatedBytes()).isLessThan(before / 2);
-        assertThat(given).as("bytes that the steps said they gave back").isGreaterThan(before / 4);
+        assertThat(given).as("bytes that reclaimSpace reported as freed").isGreaterThan(before / 4);
         put(storage, META, "still", "writable");
         storage.close();
         StateMachineStorage again = open();
@@ -182,7 +182,7 @@ abstract class SpaceRules extends Rules {
         }
 
         assertThat(storage.rewrite(() -> true))
-                .as("a rewrite that was broken off")
+                .as("the result of a cancelled rewrite")
                 .isFalse();
         AtomicInteger asked = new AtomicInteger();
         storage.rewrite(() -> asked.incrementAndGet() > 1);

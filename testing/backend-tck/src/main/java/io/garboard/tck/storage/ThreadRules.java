@@ -114,7 +114,7 @@ abstract class ThreadRules extends Rules {
         }
         assertThat(tenths.cardinality())
                 .as(
-                        "of the tenths 2 to 9 of a commit's work, in how many a view was opened, read and closed: %s",
+                        "a commit must not block reads: tenths of its CPU time that contained a whole read: %s",
                         tenths)
                 .isEqualTo(ReadsDuringCommit.TENTHS);
     }

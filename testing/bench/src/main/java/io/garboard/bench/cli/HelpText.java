@@ -15,15 +15,15 @@ final class HelpText {
             --compare the two take turns: A B A B.
 
             What is measured:
-              --server NAME=COMMAND    the server in question (default: this Garboard). The command gets etcd's flags
+              --server NAME=COMMAND    the server under test (default: this Garboard). The command gets etcd's flags
               --compare NAME=COMMAND   a second server to compare with, as in etcd=/usr/bin/etcd
-              --endpoints URL,URL      drive members that run already; their processor time is not known.
+              --endpoints URL,URL      use members that are already running; their CPU time is not known.
                                        --server and --compare take NAME=URL,URL as well,
                                        and garboard, or garboard-encrypted: this one, and this
                                        one with all values encrypted. A server whose name ends in -users, as
                                        garboard-users does, has authentication enabled, and each request a token
               --members N              members of each server: 1 or 3 (default: 1). Clients are spread over all
-              --backend NAME           the backend of the server in question: lmdb, sqlite, or one in GARBOARD_PLUGIN_DIR
+              --backend NAME           the backend of the server under test: lmdb, sqlite, or one in GARBOARD_PLUGIN_DIR
               --tls                    TLS between client and server, and between members
               --jdk DIR                the Java that Garboard runs on (the server's, not the benchmark's)
 
@@ -35,7 +35,7 @@ final class HelpText {
               --runs N                 runs of each server and workload (default: 3)
               --warm-up-ms N           how long to drive a server before it is measured (default: 10000)
               --duration-ms N          how long to measure (default: 5000)
-              --seed N                 of everything random (default: 1)
+              --seed N                 the random seed (default: 1)
               --dir DIR                where data directories are made: the disk to be measured (default: .)
 
             Reports:

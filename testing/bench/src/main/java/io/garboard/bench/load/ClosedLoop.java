@@ -101,7 +101,7 @@ public final class ClosedLoop implements CallListener, AutoCloseable {
                 budget = 0;
             }
             if (now >= timeout) {
-                throw new IOException(open + " calls were not answered within two minutes");
+                throw new IOException(open + " calls got no response within two minutes");
             }
             step(Math.min(POLL_MILLIS, Math.max(1, (deadlineNanos - now) / 1_000_000)));
         }

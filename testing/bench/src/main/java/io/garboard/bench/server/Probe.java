@@ -68,7 +68,7 @@ public final class Probe {
             while (!answer.over) {
                 client.poll(TIMEOUT_NANOS / 1_000_000);
                 if (System.nanoTime() > deadline) {
-                    throw new IOException(member + " does not answer");
+                    throw new IOException(member + " does not respond");
                 }
             }
         }

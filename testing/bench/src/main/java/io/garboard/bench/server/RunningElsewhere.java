@@ -40,7 +40,7 @@ public record RunningElsewhere(
 
     @Override
     public void restart() throws IOException {
-        throw new IOException("a server that runs already cannot be restarted: let the benchmark start it");
+        throw new IOException("an external server cannot be restarted: let the benchmark start it");
     }
 
     @Override

@@ -55,7 +55,7 @@ final class ApiServerTxns {
         try {
             TxnResponse response = TxnResponse.parser().parseFrom(ByteBuffer.wrap(buffer, offset, length));
             if (!response.getSucceeded() || response.getResponsesCount() != 1) {
-                throw new WrongAnswerException("a guarded transaction lost its guard with nobody else writing");
+                throw new WrongAnswerException("a transaction's comparison failed, although its key has no other writer");
             }
             return response.getHeader().getRevision();
         } catch (InvalidProtocolBufferException e) {

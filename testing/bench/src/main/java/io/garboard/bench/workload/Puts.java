@@ -64,7 +64,7 @@ final class Puts implements Requests {
 
     static void check(byte[] buffer, int offset, int length) {
         if (WireScan.count(HEADER_FIELD, buffer, offset, length) != 1) {
-            throw new WrongAnswerException("a put was answered without a header");
+            throw new WrongAnswerException("a put's response has no header");
         }
     }
 }

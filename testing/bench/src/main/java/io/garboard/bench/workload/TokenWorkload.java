@@ -26,7 +26,7 @@ final class TokenWorkload implements Workload {
 
     @Override
     public String summary() {
-        return "puts, by turns without and with authentication and a token, on the same server";
+        return "puts, alternately without and with authentication and a token, on the same server";
     }
 
     @Override

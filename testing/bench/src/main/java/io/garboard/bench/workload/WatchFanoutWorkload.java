@@ -24,7 +24,7 @@ final class WatchFanoutWorkload implements Workload {
 
     @Override
     public String summary() {
-        return "1,000 watchers on one prefix hear of puts; an operation is a delivered event";
+        return "1,000 watchers on one prefix receive every put; an operation is a delivered event";
     }
 
     @Override

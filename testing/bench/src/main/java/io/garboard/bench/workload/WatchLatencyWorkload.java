@@ -24,7 +24,7 @@ final class WatchLatencyWorkload implements Workload {
 
     @Override
     public String summary() {
-        return "one put at a time: until its event is there, and how long after the acknowledgement that is";
+        return "one put at a time: the latency of its event, from the put and from the acknowledgement";
     }
 
     @Override

@@ -146,7 +146,7 @@ final class WatchManyWorkload implements Workload {
             int events = WireScan.count(WatchResponse.EVENTS_FIELD_NUMBER, buffer, offset, length);
             int key = (int) WireScan.varint(WatchResponse.WATCH_ID_FIELD_NUMBER, buffer, offset, length) - 1;
             if (events != 1 || key < 0 || key >= watchers || outstanding[key] == 0) {
-                throw new WrongAnswerException("watcher " + (key + 1) + " hears of " + events + " events");
+                throw new WrongAnswerException("watcher " + (key + 1) + " received " + events + " events");
             }
             arrived(key);
         }

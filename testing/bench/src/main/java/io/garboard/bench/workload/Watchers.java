@@ -46,7 +46,7 @@ final class Watchers implements CallListener, AutoCloseable {
 
     void mustHaveHeard() {
         if (events < count) {
-            throw new WrongAnswerException(count + " watchers heard of only " + events + " events");
+            throw new WrongAnswerException(count + " watchers received only " + events + " events");
         }
     }
 

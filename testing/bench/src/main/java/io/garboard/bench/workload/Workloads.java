@@ -57,7 +57,7 @@ public final class Workloads {
                 new DefragmentWorkload(),
                 new SnapshotWorkload(),
                 new MixedLargeWorkload(),
-                new ReadyWorkload("ready", "time to the first answer on an empty directory", 0),
+                new ReadyWorkload("ready", "time to the first response on an empty directory", 0),
                 new ReadyWorkload("ready-million", "the same with 1,000,000 keys of 256 bytes", 1_000_000));
     }
 

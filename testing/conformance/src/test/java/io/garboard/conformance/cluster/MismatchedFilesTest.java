@@ -83,7 +83,7 @@ class MismatchedFilesTest {
 
                 assertThat(etcdctl(cluster.member(2), "get", "stale")).isEmpty();
                 stale.kill();
-                assertThat(stale.log().substring(logLength)).doesNotContain("ready to serve", "is reached at");
+                assertThat(stale.log().substring(logLength)).doesNotContain("ready to serve", "is reachable at");
             }
 
             restoreAndStart(late, List.of(stale), all);

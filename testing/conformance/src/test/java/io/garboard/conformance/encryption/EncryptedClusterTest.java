@@ -198,7 +198,7 @@ class EncryptedClusterTest {
             ServerProcess leader = cluster.leader();
             try (KeyringCalls keyring = keyring(leader)) {
                 // Or past that already, if this test has stood still meanwhile.
-                keyring.awaitAny("looked at up to", "all as they should be");
+                keyring.awaitAny("scanned up to", "all as they should be");
             }
             leader.kill();
             ServerProcess next = cluster.leader();

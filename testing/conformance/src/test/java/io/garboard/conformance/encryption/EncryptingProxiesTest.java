@@ -157,7 +157,7 @@ class EncryptingProxiesTest {
             throws Exception {
         try (KeyringCalls keyring = keyring(first);
                 EtcdClient client = first.connect()) {
-            keyring.await("configured otherwise than this member: without");
+            keyring.await("configured differently than this member: without");
             secrets.put(client, 600, 700, "first");
             assertThat(inClear(direct)).isEqualTo(700);
             without.stop();
